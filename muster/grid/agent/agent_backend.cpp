@@ -74,7 +74,8 @@ result<bool> agent_backend::can_answer(const consul::query& asked) {
   if (const auto& near = asked.wanted.near; !near.empty() && near != consul::own_node) {
     const auto of_hosts = known->of_topic(agents::all_hosts);
     agent_.want(std::string{agents::all_hosts}, of_hosts == agents::coverage::known);
-    // Without that node's zone the order is worse, but the answer is still of use.
+    // Wait for the hosts if they are on their way, but do not fail without them. They are needed only to sort by
+    // nearness, and an unsorted answer is still useful.
     if (of_hosts != agents::coverage::unknown) found = std::max(found, of_hosts);
   }
   if (found != agents::coverage::unknown) return found == agents::coverage::known;

@@ -14,7 +14,7 @@ class agent_backend final : public front_end::consul_backend {
  public:
   agent_backend(agent_driver& agent, const config::agent_settings& settings);
 
-  /// Any thread may call these three.
+  /// Any thread may call the next three functions.
   [[nodiscard]] const api::admission_rules& rules() const noexcept { return rules_; }
   [[nodiscard]] api::admission judge(const api::credentials& sender, api::right needed) const;
   void pass_on(const api::credentials& sender, api::request asked, const agent_driver::call_sink& sink) const;

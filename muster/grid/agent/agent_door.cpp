@@ -8,7 +8,8 @@
 namespace muster::agent_runtime {
 namespace {
 
-/// A replica that starts waits up to 15 s for the agents.
+/// How long requests wait for the agent's own replica after a reload. A starting replica waits up to 15 s for the
+/// agents.
 constexpr duration replica_start_time_max = std::chrono::seconds{16};
 constexpr duration replica_poll_interval = std::chrono::milliseconds{50};
 
@@ -18,7 +19,7 @@ bool reads(const os::http_request& request, std::string_view path) {
 
 bool is_for_metrics(const os::http_request& request) { return reads(request, "/metrics"); }
 
-/// Gives a replica's answer to the client as it is.
+/// Returns a sink that passes a replica's answer to the client unchanged.
 agent_driver::call_sink relay_to(const std::shared_ptr<os::http_exchange>& exchange) {
   return [exchange, is_stream = false](result<agents::http_answer> answer) mutable {
     if (answer && answer->is_event) {
@@ -79,7 +80,8 @@ void agent_front_end::take_api(const std::shared_ptr<os::http_exchange>& exchang
   }
   const auto wanted = api::read_instance_request({request.method, request.target});
   if (wanted && !*wanted) return front_end::json_responder_of(exchange)(api::to_response(wanted->error()));
-  // An instance that this agent does not have may be registered in the replicas' database.
+  // Handle registrations and edits of this agent's own instances here. Forward other edits, because their instance may
+  // be registered in the replicas' database.
   const bool is_own = wanted && (std::holds_alternative<catalog::register_instance>((*wanted)->edits.front()) ||
                                  agent_.current()->picture.local.instances.get((*wanted)->id) != nullptr);
   if (is_own) return edit(exchange, sender, **wanted);
@@ -89,7 +91,7 @@ void agent_front_end::take_api(const std::shared_ptr<os::http_exchange>& exchang
 bool agent_front_end::is_for_own_replica(const os::http_request& request, const api::credentials& sender) const {
   if (!collocated_.take) return false;
   if (!collocated_.is_empty() || collocated_.is_from_root(request, sender)) return true;
-  // An empty replica can only explain why it does not serve, so it is the last resort.
+  // A replica without data can only answer with an error, so use it only if no other replica is reachable.
   return !collocated_.has_lost_database() && !agent_.current()->has_source && !reads(request, "/api/v1/services");
 }
 
@@ -140,7 +142,8 @@ agent_driver::call_sink agent_front_end::sink_for(const std::shared_ptr<os::http
   return [&agent = agent_, exchange](result<agents::http_answer> answer) {
     const auto known = agent.current();
     const auto& view = known->picture.services;
-    // An agent that has never heard of any service must not say that there are none.
+    // Do not fall back to the agent's own list if it has no data at all: an empty list would wrongly say that no
+    // services exist.
     const bool knows_nothing = !known->facts && view.by_name.empty();
     const bool needs_own_list = !answer || (answer->status == 200 && known->is_outdated);
     if (knows_nothing || !needs_own_list) return relay_to(exchange)(std::move(answer));

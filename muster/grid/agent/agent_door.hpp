@@ -10,17 +10,17 @@
 
 namespace muster::agent_runtime {
 
-/// An agent's HTTP front end. It answers Consul's interface, and passes `/api/v1/` on to a replica, except for the
-/// edits of its own instances. It has a thread of its own. Any thread may call it.
+/// An agent's HTTP front end. It serves Consul's API itself. It forwards requests for `/api/v1/` to a replica, except
+/// for edits of the agent's own instances. It has its own thread. Any thread may call it.
 class agent_front_end {
  public:
   /// The replica in this process. The functions are empty if there is none.
   struct replica_front_end {
     /// Hands a request to the replica. The credentials have passed `api::screen`.
     std::function<void(const std::shared_ptr<os::http_exchange>&, const api::credentials&)> take{};
-    std::function<bool()> has_lost_database{};  ///< while it is true, the agent does without its replica
-    std::function<bool()> knows_services{};     ///< after a reload, requests wait some seconds until it is true
-    std::function<bool()> is_empty{};           ///< while it is true, the agent prefers another replica
+    std::function<bool()> has_lost_database{};  ///< while true, the agent does not use its own replica
+    std::function<bool()> knows_services{};     ///< after a reload, requests wait a few seconds for this to become true
+    std::function<bool()> is_empty{};           ///< the replica has no data, so the agent prefers another replica
     std::function<bool(const os::http_request&, const api::credentials&)> is_from_root{};
     std::string token_file{};  ///< see `api::with_token_file`
   };
@@ -47,7 +47,8 @@ class agent_front_end {
   void edit(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
             const api::instance_request& wanted);
   void pass_on(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender);
-  /// Returns a sink that relays a replica's answer. It adds the token file, or falls back to the agent's service list.
+  /// Returns a sink that relays a replica's answer to the client. For `/api/v1/caller`, it adds the path of the token
+  /// file. For `/api/v1/services`, it falls back to the agent's own list if the replica is unreachable or stale.
   [[nodiscard]] agent_driver::call_sink sink_for(const std::shared_ptr<os::http_exchange>& exchange,
                                                  const api::credentials& sender) const;
 

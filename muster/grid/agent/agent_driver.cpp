@@ -188,7 +188,8 @@ void agent_driver::start_probe(const services::probe& wanted) {
   if (wanted.check.kind != catalog::check_kind::script) {
     return checks_.run(wanted, current_guard().guard_for(wanted.check.origin), done);
   }
-  // A script check from an earlier start may still be stored, if the definition files could not be applied.
+  // Check the setting here too: a script check from an earlier start may still be stored, if the definition files could
+  // not be applied.
   options_.settings.runs_scripts ? scripts_.run(wanted.check, done) : done({.output = "this agent runs no scripts"});
 }
 

@@ -29,7 +29,8 @@ namespace muster::agent_runtime {
 class agent_driver {
  public:
   using edit_done = std::function<void(const result<void>&)>;
-  /// Gets events, and then one last answer. Returns false if it wants no more.
+  /// Receives the response to a forwarded request: any stream events, and then one final answer. Returns false to
+  /// cancel the stream.
   using call_sink = std::function<bool(result<agents::http_answer>)>;
 
   struct options {
@@ -37,14 +38,14 @@ class agent_driver {
     bool is_server{false};
     config::agent_settings settings{};
     std::filesystem::path directory{};
-    std::vector<std::string> arbiter_endpoints{};  ///< as far as this process knows them without a replica
-    std::string script_user{};                     ///< as in a server's descriptor
+    std::vector<std::string> arbiter_endpoints{};  ///< the arbiter's URLs from this process's own configuration
+    std::string script_user{};  ///< the user that runs script checks, written like `user` in a server's descriptor
   };
   struct ports {
     event_log& log;
     std::function<void(agents::link_id, const bytes&)> send;
     std::function<void(agents::link_id)> close;
-    std::function<void()> on_knowledge;  ///< `current` has changed
+    std::function<void()> on_knowledge;  ///< called when the result of `current` has changed
     os::process_tools processes;
     std::function<uuid()> database;  ///< see `os::state_file`
   };
@@ -54,12 +55,12 @@ class agent_driver {
   agent_driver& operator=(const agent_driver&) = delete;
   ~agent_driver() { stop(); }
 
-  /// Loads the stored state and the service definition files, and starts the agent. Call it first. If the node belongs
-  /// to no grid, the agent forgets its former grid.
+  /// Loads the stored state and the service definition files, and starts the agent. Call it first. If the node no
+  /// longer belongs to a grid, the cached data of its former grid is discarded.
   [[nodiscard]] result<void> open();
-  /// Tells the replicas that the agent shuts down. Returns when the message has been passed to `ports::send`.
+  /// Notifies the replicas that the agent is shutting down. Returns when the message has been passed to `ports::send`.
   void say_farewell();
-  /// Finishes the write that is under way. Callers that still wait get no answer.
+  /// Stops the agent, after finishing any disk write in progress. Callers that still wait get no answer.
   void stop(bool is_reload = false);
 
   /// Whether this process was started by a reload, and has taken over the previous process's knowledge.
@@ -67,23 +68,24 @@ class agent_driver {
 
   /// The `HOST:PORT` of the servers that the agent knew before this start.
   [[nodiscard]] const std::vector<std::string>& former_servers() const noexcept { return found_notes_.servers; }
-  /// Never null.
+  /// Returns the agent's latest data. Never null.
   [[nodiscard]] std::shared_ptr<const agents::knowledge> current() const noexcept {
     return current_.load(std::memory_order_acquire);
   }
 
   void handle_session(agents::session_event happened);
-  /// This may be called before `open`.
+  /// Reports whether the node is drained. It may be called before `open`.
   void handle_drained(bool is_drained);
   void handle_servers(std::vector<node_protocol::server_status> changed);
   void handle_address_lost(bool is_lost);
-  /// Also fails with `permission_denied` for a check that the agent may not run.
+  /// Applies a caller's edit; see `agent::handle_edit`. Also fails with `permission_denied` for a check that the agent
+  /// may not run.
   void edit(catalog::service_edit wanted, bool is_from_own_machine, const edit_done& done);
   /// Reads the service definition files again. If one is invalid, nothing changes.
   void reload(const edit_done& done);
   /// Records that a caller reads the topic, so that the agent subscribes to it. This is cheap if `is_known`.
   void want(const std::string& topic, bool is_known);
-  /// Asks a replica to start a sleeping service. The request may be lost, so repeat it while a caller waits.
+  /// Asks a replica to start an idle on-demand service. The request may be lost, so repeat it while a caller waits.
   void start_service(const services::wake_request& wanted);
   /// Passes the request to a replica, and sets its id.
   void call(agents::http_call request, const call_sink& sink);
@@ -110,7 +112,7 @@ class agent_driver {
   std::unordered_map<std::string, instant> wanted_at_;  ///< when each topic was last passed to `handle_want`
   instant wants_expire_at_{};
 
-  // These belong to `strand_`.
+  // The following members are used only on `strand_`.
   std::optional<agents::agent> core_;
   std::map<agents::ticket, edit_done> edits_;
   std::map<std::uint64_t, call_sink> calls_;
@@ -119,7 +121,7 @@ class agent_driver {
   agents::machine_state machine_;
   instant next_own_failure_event_at_{};
 
-  std::optional<service_store> store_;  ///< belongs to `disk_`
+  std::optional<service_store> store_;  ///< used only on the strand `disk_`
   os::strand strand_{{.name = "agent"}};
   os::strand disk_{{.name = "agent disk"}};
   probes::check_runner checks_;

@@ -15,8 +15,8 @@ class check_guard {
 
   /// Returns the guard that approves each connection of a check.
   [[nodiscard]] probes::address_guard guard_for(const catalog::check_origin& origin) const;
-  /// Gives the edit's checks their origin, and refuses those that name a forbidden address. The addresses of a host
-  /// name are checked at each run instead.
+  /// Sets the origin of the edit's checks, and fails if one of them targets a forbidden IP address. A host name is not
+  /// resolved here; its addresses are verified each time the check runs.
   [[nodiscard]] result<void> admit(catalog::service_edit& wanted, bool is_from_own_machine) const;
 
  private:

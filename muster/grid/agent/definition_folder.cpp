@@ -48,7 +48,7 @@ result<void> admit_scripts(definition& one, const config::agent_settings& settin
   return fail(errc::permission_denied, "it runs a script, which needs the agent's option --script-checks");
 }
 
-/// Applies the definition to `defined`, which has the earlier ones.
+/// Validates one definition by adding it to `defined`, which holds the definitions that were read before it.
 result<void> add_definition(catalog::service_edit edit, catalog::state& defined) {
   auto* added = std::get_if<catalog::register_instance>(&edit);
   const auto id = summary_of(edit).subject;
@@ -77,12 +77,13 @@ result<std::vector<catalog::service_edit>> read_definition_folder(const config::
   };
   std::vector<definition> all;
   for (const auto& file : *files) {
-    if (file.filename().string().starts_with('.')) {  // editors name their temporary files like this
+    if (file.filename().string().starts_with('.')) {  // skip hidden files, such as editors' temporary files
       warn(file, "it is skipped, because its name begins with a dot");
       continue;
     }
     const auto syntax = syntax_of(file).value();
-    // Reject lines that end in a lone CR in HCL, where a comment would then extend to the end of the file.
+    // In HCL, reject lines that end in a lone CR. HCL does not treat that as a line break, so a comment would extend to
+    // the end of the file.
     const auto line_ends = syntax == consul::file_syntax::json ? os::lone_cr::accepted : os::lone_cr::refused;
     const auto text = os::read_text_file(file, consul::body_bytes_max, line_ends);
     if (!text) return fail(text.error());
@@ -102,8 +103,8 @@ result<std::vector<catalog::service_edit>> read_definition_folder(const config::
   for (auto& one : all) {
     auto& [file, edit] = one;
     auto added = admit_scripts(one, settings);
-    // Only warn, because the machine may just have lost an address. The guard rejects each run, so only this check
-    // fails.
+    // A check with a forbidden address causes only a warning, because the address may be one that the machine has just
+    // lost. The guard still rejects each run, so only this check fails.
     if (const auto allowed = guard.admit(edit, /*is_from_own_machine=*/true); !allowed) {
       warn(file, allowed.error().message);
     }

@@ -11,7 +11,8 @@ namespace muster::agent_runtime {
 /// services come first, because a check may belong to a service of another file. An error names its file. `log` gets
 /// the warnings.
 ///
-/// The files must be valid by themselves, whatever is registered. So a start that once succeeded cannot fail later.
+/// The files are validated without regard to what callers have registered. So files that once let the agent start
+/// cannot prevent a later start.
 [[nodiscard]] result<std::vector<catalog::service_edit>> read_definition_folder(const config::agent_settings& settings,
                                                                                 event_log* log = nullptr);
 

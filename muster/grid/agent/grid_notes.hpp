@@ -13,7 +13,7 @@ struct grid_notes {
   std::vector<std::string> servers{};  ///< the most recently learnt first
   std::vector<std::string> arbiter_urls{};
 
-  /// A file that is missing or unusable has no entries.
+  /// Reads the notes. Returns empty notes if the file is missing or unusable.
   [[nodiscard]] static grid_notes load(const os::state_file& file, event_log& log);
   [[nodiscard]] result<void> save(const os::state_file& file) const;
   /// Returns the notes updated with `facts`. Keeps a limited number of servers that are down now, because they may be

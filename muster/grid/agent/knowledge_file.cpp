@@ -10,11 +10,13 @@
 namespace muster::agent_runtime {
 namespace {
 
-/// This pause limits each agent to less than 1 GB of writes a day, even if the grid changes all the time.
+/// The pause after a save is proportional to the file's size. That limits each agent to less than 1 GB of writes a day,
+/// even if the grid changes all the time.
 constexpr duration pause_per_saved_byte = std::chrono::microseconds{100};
 constexpr duration save_pause_max = std::chrono::minutes{5};
 
-/// A bare file (one without an envelope) has the byte 1 before the content, and a checksum of its own after it.
+/// Decodes the file. In the older *bare* format, which has no `envelope`, the content is preceded by the byte 1 and
+/// followed by a checksum.
 result<agents::stored_knowledge> decode_file(const envelope::opened& file) {
   if (!file.is_bare) return agents::decode_stored_knowledge(file.content);
   const auto bare = os::lmdb::sealed_value::split(file.content);
@@ -46,7 +48,8 @@ void knowledge_file::stop(const std::optional<services::ttl_remainders>& handed_
 
 void knowledge_file::look() {
   const auto known = current_();
-  // Save new facts immediately: a token that has been removed must not become valid again after a reboot.
+  // Save changed `grid_facts` immediately, because they include the tokens: a token that has been removed must not
+  // become valid again after a reboot.
   const bool is_urgent = saved_ && (saved_->facts != known->facts || saved_->has_source != known->has_source);
   if (known != saved_ && (is_urgent || strand_.now() >= next_save_at_)) save(known, /*handed_over=*/{});
   strand_.at(strand_.now() + std::chrono::seconds{1}, [this] { look(); });

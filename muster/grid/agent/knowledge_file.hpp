@@ -10,8 +10,8 @@
 
 namespace muster::agent_runtime {
 
-/// Saves an agent's knowledge of its grid to disk, on a thread of its own. The content is a `stored_knowledge`. Only
-/// one thread calls it.
+/// Saves an agent's cached view of its grid (`stored_knowledge`) to disk, on a background thread. Call this class from
+/// only one thread.
 class knowledge_file {
  public:
   using knowledge_pointer = std::shared_ptr<const agents::knowledge>;
@@ -19,7 +19,7 @@ class knowledge_file {
   knowledge_file(os::state_file file, std::function<knowledge_pointer()> current, event_log& log)
       : file_{std::move(file)}, current_{std::move(current)}, log_{log} {}
 
-  /// Nothing if the file is missing or unusable.
+  /// Reads the saved data. Returns nothing if the file is missing or unusable.
   [[nodiscard]] std::optional<agents::stored_knowledge> load();
   /// Removes the file, unless `load` had an I/O error. In that case, only new data from a replica replaces the file.
   void remove() const {
@@ -29,7 +29,8 @@ class knowledge_file {
   void start() {
     strand_.post([this] { look(); });
   }
-  /// Saves a last time, and waits for that. Later calls do nothing. `handed_over` is set only for a reload.
+  /// Stops the background thread, and saves one last time. Later calls do nothing. `handed_over`, the remaining TTLs,
+  /// is set only for a reload.
   void stop(const std::optional<services::ttl_remainders>& handed_over);
 
  private:

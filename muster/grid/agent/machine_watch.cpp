@@ -23,7 +23,8 @@ void machine_watch::look() {
     disk_free_bytes_ = space.available;
   }
   if (os::may_be_own_address(watched_.address)) {
-    // If this write fails, the next process assumes that a missing address belongs to a NAT router.
+    // Record that the machine has had this address. If the write fails, the next process cannot detect that the address
+    // is lost, and assumes that it belongs to a NAT router.
     if (!std::exchange(has_had_address_, true)) (void)address_file_.save(address_);
     if (std::exchange(misses_, 0) != 0) agent_.handle_address_lost(/*is_lost=*/false);
   } else if (has_had_address_) {

@@ -16,7 +16,8 @@ namespace muster::agent_runtime {
 class machine_watch {
  public:
   struct subjects {
-    std::string address;  ///< never counts as lost if the machine has never had it, as behind NAT
+    /// The agent's address; it counts as lost only if the machine once had it, which is not the case behind NAT.
+    std::string address;
     std::filesystem::path directory;
     /// Optional. It is called every few seconds while the address is lost, and may block.
     std::function<void()> on_address_lost{};

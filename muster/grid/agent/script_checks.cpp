@@ -26,8 +26,8 @@ enum class path_role : std::uint8_t { target, ancestor };
 result<void> check_trusted_writers(const std::filesystem::path& whole, path_role role) {
   struct stat status {};
   ::stat("/", &status);
-  const auto machine_root = status.st_uid;  // inside a user namespace it is not 0
-  // `exists` fails for a loop of links.
+  const auto machine_root = status.st_uid;  // the owner of "/", which may not be 0 inside a user namespace
+  // `exists` fails for a loop of symbolic links, which keeps the recursion below finite.
   std::error_code failure;
   if (!std::filesystem::exists(whole, failure) || ::lstat(whole.c_str(), &status) != 0) {
     return fail(errc::permission_denied, "cannot check the owner and permissions of '{}'", whole.string());

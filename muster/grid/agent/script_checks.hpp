@@ -15,10 +15,10 @@ namespace muster::agent_runtime {
 /// Runs the checks that are scripts, with Consul's rule: the exit code 0 passes, 1 is a warning, and all else fails.
 class script_checks {
  public:
-  /// `user` is as in a server's descriptor.
+  /// `user` is the account that runs the scripts, written like `user` in a server's descriptor.
   script_checks(os::process_tools tools, std::string user) : user_{std::move(user)}, runner_{tools} {}
 
-  /// Calls `done` once on any thread, unless this object is destroyed first.
+  /// Starts the check's script. Calls `done` once on any thread, unless this object is destroyed first.
   void run(const catalog::check_definition& check, const std::function<void(services::probe_outcome)>& done);
 
  private:

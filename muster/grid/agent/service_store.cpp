@@ -15,14 +15,15 @@ namespace {
 
 namespace lmdb = os::lmdb;
 
-/// This reserves only address space. It is twice what the maximum number of instances of the maximum size needs.
+/// The size of LMDB's memory map, which reserves only address space. It is twice the space needed for the maximum
+/// number of instances, each of the maximum size.
 constexpr std::uint64_t store_map_bytes = std::uint64_t{8} << 30U;
 constexpr std::string_view boot_key = "boot";
 constexpr std::string_view instance_key_prefix = "c";
 constexpr std::string_view unchecked_key_prefix = "i";
 
 constexpr std::string_view alive_file = "alive";
-/// A restart within this time keeps all results, because the replicas have kept them too.
+/// An agent that restarts within this time keeps its check results, because the replicas have kept them too.
 constexpr duration short_absence_max = std::chrono::seconds{7};
 
 std::string current_boot_id() {
@@ -59,7 +60,7 @@ result<file_content> examine(const std::filesystem::path& file) {
   const auto read = lmdb::page_reader::open(file).and_then([&](lmdb::page_reader pages) {
     out.needs_rewrite = pages.has_hidden_commit();
     const auto walked = pages.read(pages.header().main, /*flags=*/0, take);
-    if (pages.has_met_free_page()) out.intact_records.clear();  // they may be outdated
+    if (pages.has_met_free_page()) out.intact_records.clear();  // records from a freed page may be stale
     return walked.and_then([&] { return pages.check_free_list(); });
   });
   if (read || read.error().code == errc::not_found) return out;
@@ -101,7 +102,8 @@ result<service_store> service_store::open(const std::filesystem::path& directory
   if (auto prepared = prepare_file(directory, log); !prepared) return fail(prepared.error());
   auto database = lmdb::environment::open(directory, {.map_bytes = store_map_bytes, .without_lock_file = true});
   if (!database) return fail(database.error());
-  ::fcntl(database->file(), F_SETFD, FD_CLOEXEC);  // keep it from child processes: headers may hold secrets
+  // Hide the file from child processes, because the checks' HTTP headers may hold secrets.
+  ::fcntl(database->file(), F_SETFD, FD_CLOEXEC);
   for (const auto& changed : {directory, directory.parent_path()}) {
     if (auto synced = os::sync_directory(changed); !synced) return fail(synced.error());
   }
@@ -137,11 +139,11 @@ result<agents::stored_services> service_store::read() {
 
 result<agents::stored_services> service_store::load() {
   auto found = read();
-  if (found && !found->is_from_earlier_boot) void_stale_results(found->records);
+  if (found && !found->is_from_earlier_boot) reset_stale_results(found->records);
   return found;
 }
 
-void service_store::void_stale_results(std::vector<catalog::registration>& records) {
+void service_store::reset_stale_results(std::vector<catalog::registration>& records) {
   std::error_code unknown;
   const auto alive_at = std::filesystem::last_write_time(directory_ / alive_file, unknown);
   const auto absence = unknown ? duration::max() : duration{std::filesystem::file_time_type::clock::now() - alive_at};
@@ -149,7 +151,8 @@ void service_store::void_stale_results(std::vector<catalog::registration>& recor
   for (auto& record : records) {
     const auto before = record.checks;
     for (auto& [check, last] : record.checks) {
-      // With a long TTL, no renewal may have been due while the agent was down.
+      // Keep the result of a TTL check if the agent was down for less than the TTL, because no renewal may have been
+      // due.
       const std::chrono::milliseconds ttl{check.kind == catalog::check_kind::ttl ? check.interval_ms : 0};
       if (absence > std::max<duration>(ttl, short_absence_max) && last.status != catalog::health::critical) last = {};
     }

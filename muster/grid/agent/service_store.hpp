@@ -10,12 +10,13 @@
 
 namespace muster::agent_runtime {
 
-/// An agent's registrations on its disk, in LMDB. One thread may use it at a time. The caller has locked the directory.
+/// Stores an agent's registrations on disk, in LMDB. Only one thread may use it at a time, and the caller must have
+/// locked the directory.
 ///
-/// The key `boot` has the id of the boot in which the file was last written. Each other key is `c` and an instance's
-/// id, and has that instance in the format of the database's rows. Each value ends with its checksum. Release 0.3.0
-/// wrote no checksums, and `i` instead of `c`. The modification time of the empty file `alive` tells how long the agent
-/// was down.
+/// The key `boot` holds the kernel's boot id at the last write. Every other key is `c` followed by an instance's id,
+/// and holds that instance in the format of the registry's database rows. Each value ends with its checksum. Release
+/// 0.3.0 wrote no checksums, and used `i` instead of `c`. The modification time of the empty file `alive` shows how
+/// long the agent was down.
 class service_store {
  public:
   /// Creates the directory and the file if they are missing. If the file is corrupt, it keeps a copy, continues with
@@ -25,14 +26,15 @@ class service_store {
   /// Loads the registrations, and resets the check results that became stale while the agent was down. Fails with
   /// `corrupt` or `incompatible` if any record is unreadable.
   [[nodiscard]] result<agents::stored_services> load();
-  /// Atomic and durable. Fails with `storage_full` or `io_error`.
+  /// Writes the changes atomically and durably. Fails with `storage_full` or `io_error`.
   [[nodiscard]] result<void> store(const std::vector<agents::stored_change>& changes);
-  /// Call it every second while the agent runs. It need not be durable, because a reboot voids all results.
+  /// Records that the agent is running, by touching the file `alive`. Call it every second. The file is not synced,
+  /// because all check results are discarded after a reboot anyway.
   void mark_alive() const;
 
  private:
   [[nodiscard]] result<agents::stored_services> read();
-  void void_stale_results(std::vector<catalog::registration>& records);
+  void reset_stale_results(std::vector<catalog::registration>& records);
 
   service_store(std::filesystem::path directory, os::lmdb::environment database, std::string boot_id)
       : directory_{std::move(directory)}, database_{std::move(database)}, boot_id_{std::move(boot_id)} {}

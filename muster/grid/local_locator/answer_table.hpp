@@ -14,7 +14,7 @@ namespace muster::local_locator {
 /// An LRU cache of the replicas' last answers, for use while no replica is reachable. Sans-IO, and owned by one thread.
 class answer_table {
  public:
-  /// `stored` has an earlier result of `encode`, or nothing.
+  /// Loads the cache from `stored`, which is empty or holds an earlier result of `encode`.
   explicit answer_table(const envelope::opened& stored);
   answer_table(const answer_table&) = delete;
   answer_table& operator=(const answer_table&) = delete;
@@ -23,7 +23,7 @@ class answer_table {
   /// Requests with different contexts count as different, because a filter may read the context.
   void note(const ice_request& request, const ice_answer& answer);
   void clear();
-  /// The reply's encapsulation, or null.
+  /// Returns the cached reply (an Ice encapsulation) for the request, or null.
   [[nodiscard]] const bytes* find(const ice_request& request) const;
 
   /// Whether an answer has changed since the last `encode`.

@@ -18,7 +18,7 @@ constexpr std::uint8_t is_compressed = 2;
 
 tl::unexpected<error> malformed() { return fail(errc::corrupt, "the client does not speak Ice's protocol"); }
 
-/// The body begins with the size of the frame before its compression.
+/// Decompresses a frame's body with bzip2. The body begins with the frame's uncompressed size.
 result<bytes> decompress(byte_view body) {
   catalog::ice_reader in{body};
   const auto frame_bytes = static_cast<std::uint32_t>(in.i32());

@@ -19,7 +19,7 @@ constexpr std::size_t ice_connections_max = 8192;
 constexpr std::size_t ice_read_bytes = 4096;
 /// A buffer above this size shrinks once its content has been processed.
 constexpr std::size_t kept_buffer_bytes_max = 2 * ice_read_bytes;
-/// A client beyond one of these limits loses its connection.
+/// The port closes the connection of a client that exceeds one of these limits.
 constexpr std::size_t open_request_bytes_max = std::size_t{16} << 20U;
 constexpr std::size_t unsent_bytes_max = std::size_t{16} << 20U;
 constexpr std::chrono::seconds frame_time_max{10};
@@ -87,7 +87,8 @@ class ice_connection : public std::enable_shared_from_this<ice_connection> {
     share_.hold(socket_.is_open() ? input_.size() + open_bytes_ + unsent_.size() + being_sent_.size() : 0);
   }
 
-  /// The deadline is for a whole frame, so a client cannot extend it by sending a byte now and then.
+  /// Starts or cancels the timer for a partly received frame. The deadline is for a whole frame, so a client cannot
+  /// extend it by sending a byte now and then.
   void time_frame(bool is_new_frame) {
     const bool was_timing = std::exchange(is_timing_, !input_.empty());
     if (was_timing && !is_timing_) frame_timer_.cancel();
@@ -109,7 +110,7 @@ class ice_connection : public std::enable_shared_from_this<ice_connection> {
                             });
   }
 
-  /// Returns false if the connection must close.
+  /// Dispatches the complete frames in the input buffer. Returns false if the connection must be closed.
   bool take_frames() {
     byte_view rest = input_;
     while (rest.size() >= frame_header_bytes) {

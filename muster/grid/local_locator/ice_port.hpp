@@ -24,7 +24,8 @@ enum class caller_relation : std::uint8_t {
 /// The other end of a connection.
 struct ice_caller {
   boost::asio::ip::tcp::endpoint endpoint;
-  std::map<int, caller_relation> relations;  ///< cached results, by the server's pid
+  /// Whether the caller is one of a server's processes; cached by the server's pid.
+  std::map<int, caller_relation> relations;
 };
 
 /// One request that awaits its answer. Only the port's thread may call `answer`.
@@ -32,9 +33,9 @@ class ice_call {
  public:
   ice_call(ice_request asked, const std::shared_ptr<ice_connection>& from);
 
-  /// Only the first answer counts.
+  /// Sends the reply. Any later call is ignored.
   void answer(const ice_answer& given);
-  /// Whether it has no answer yet, and its client is still there.
+  /// Whether the request is unanswered and its client is still connected.
   [[nodiscard]] bool is_open() const noexcept { return !is_answered_ && !connection_.expired(); }
 
   const ice_request request;
@@ -47,15 +48,15 @@ class ice_call {
 
 using call_pointer = std::shared_ptr<ice_call>;
 
-/// Accepts Ice's connections without TLS. Ice's own run time cannot take over a listening socket, which a reload needs.
-/// Only the thread that runs the context may call it.
+/// Accepts Ice connections without TLS. This class replaces Ice's own run time, which cannot inherit a listening socket
+/// as a reload requires. Only the thread that runs the `io_context` may call it.
 class ice_port {
  public:
   ice_port(boost::asio::ip::tcp::acceptor acceptor, std::function<void(const call_pointer&)> take, event_log& log);
 
   void start() { accept(); }
-  /// Asks all clients to close their connections. Ice then repeats their open requests on new ones, which wait in the
-  /// backlog of the returned listening socket.
+  /// Asks all clients to close their connections. Ice then retries their pending requests on new connections, which
+  /// wait in the backlog of the returned listening socket.
   [[nodiscard]] os::file_descriptor close();
   [[nodiscard]] bool has_connections() const noexcept { return !connections_.empty(); }
 

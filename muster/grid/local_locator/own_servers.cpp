@@ -14,7 +14,7 @@ namespace muster::local_locator {
 struct own_servers::registration {
   locator::encoding version{};
   bool is_process{false};
-  std::string id{};  ///< of the adapter, or of the server
+  std::string id{};  ///< the adapter's id, or the server's id if `is_process`
   std::string group{};
   catalog::encoded_proxy proxy{};
 };
@@ -58,8 +58,8 @@ catalog::encoded_proxy active_proxy(const std::vector<grid_node::own_server>& se
 caller_relation relation_of(const os::local_connection& connection, int server_pid) {
   if (server_pid == 0) return caller_relation::unknown;
   if (os::belongs_to_server(connection, server_pid)) return caller_relation::own;
-  // Check for an exit after the search: if the server exits during the search, its children no longer look like its
-  // own.
+  // Check only now whether the server has exited. If it exited while `belongs_to_server` ran, its child processes were
+  // not recognised as belonging to it.
   const auto process = os::read_process(server_pid);
   return process && !process->has_ended ? caller_relation::foreign : caller_relation::unknown;
 }
@@ -151,7 +151,8 @@ void own_servers::check_caller(const call_pointer& call, const registration& wan
 void own_servers::continue_checks() {
   for (; !checks_.empty(); checks_.pop_front()) {
     const auto& [call, pid, done] = checks_.front();
-    // Once the connection has ended, another program may have its port.
+    // Skip a call whose connection has closed: callers are identified by their TCP port, which another program may now
+    // be using.
     if (!call->is_open()) continue;
     const auto known = call->caller->relations.find(pid);
     if (known == call->caller->relations.end()) break;

@@ -20,7 +20,7 @@ struct port_choice {
   return fmt::format("{} {}\n", choice.wanted, choice.chosen);
 }
 
-/// Any input is safe. A port that is missing is 0.
+/// Parses the file's content, which may be malformed. A missing port is returned as 0.
 [[nodiscard]] inline port_choice parse_port_choice(const std::string& text) {
   port_choice out;
   std::istringstream{text} >> out.wanted >> out.chosen;

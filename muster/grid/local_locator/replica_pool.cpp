@@ -24,14 +24,15 @@ constexpr duration registration_timeout = seconds{30};
 /// How long a busy replica may be silent before the cache is used. A stale answer is worse than a late one.
 constexpr duration alone_delay = seconds{2};
 constexpr duration replica_wait_max = seconds{3};
-/// Requests wait this long after the start, because a node without a replica uses its stored plans only after 5 s.
+/// After the node's start, requests may wait this long before they fail. A node that reaches no replica loads its
+/// servers' stored configurations only after 5 s.
 constexpr duration start_wait_max = seconds{6};
 
 std::shared_ptr<Ice::ObjectPrx> without_tls(const std::shared_ptr<Ice::ObjectPrx>& registry) {
   auto endpoints = registry ? registry->ice_getEndpoints() : Ice::EndpointSeq{};
   std::erase_if(endpoints, ice::is_secure);
   if (endpoints.empty()) return nullptr;
-  // The replica that has answered lists its own endpoints first.
+  // Try the endpoints in order, because the replica that has just answered lists its own endpoints first.
   return registry->ice_endpoints(endpoints)->ice_endpointSelection(Ice::EndpointSelectionType::Ordered);
 }
 
@@ -108,14 +109,15 @@ bool replica_pool::advance(const job_pointer& open, instant now) {
 }
 
 bool replica_pool::is_alone(instant now) const {
-  // The node needs a moment to open its first sessions.
+  // Do not fall back to the cache right after the start, because the node needs a moment to open its first sessions.
   return now >= started_at_ + ping_answer_time &&
          std::ranges::all_of(replicas_, [&](const auto& one) { return one->silent_since <= now - alone_delay; });
 }
 
 void replica_pool::send(const job_pointer& open, const replica_pointer& target) {
   open->awaited.insert(target);
-  // Ice's threads may call these after the pool has ended. The inbox then drops their work.
+  // Ice's threads may call these callbacks after the pool has been destroyed. That is safe, because the closed inbox
+  // drops the posted work.
   const auto finish = [this, inbox = inbox_, open, target](ice_answer answer) {
     inbox->post([this, open, target, answer = std::move(answer)] {
       target->heard_at = os::now();
@@ -139,14 +141,16 @@ void replica_pool::send(const job_pointer& open, const replica_pointer& target) 
   };
   const auto& name = open->call->request.target.name;
   if (name != "LocatorRegistry") return invoke(name == "Query" ? *target->query : *target->locator, on_failure);
-  // A registration goes to another port. If that fails, the replica may still answer lookups.
+  // Registrations go to a different port of the replica than lookups. So treat a failure as a refusal of this request,
+  // and do not mark the replica as unreachable.
   const auto on_refusal = [on_failure](const std::exception_ptr& failure) {
     on_failure(std::make_exception_ptr(Ice::UnknownException{__FILE__, __LINE__, ice::to_text(failure)}));
   };
   const auto on_connected = [=, inbox = inbox_](const ice::peer_outcome& outcome) {
     if (!outcome) return on_refusal(outcome.error().attempts.front().cause);
     inbox->post([=] {
-      if (open->call->is_open()) invoke(*outcome->proxy, on_refusal);  // a late call could undo a newer one
+      // Skip a request that is no longer open, because a late registration could overwrite a newer one.
+      if (open->call->is_open()) invoke(*outcome->proxy, on_refusal);
     });
   };
   target->locator->getRegistryAsync(

@@ -25,15 +25,15 @@ class replica_pool {
     /// The locators of the replicas with which the node has sessions, the best first.
     std::function<locator_list()> replicas;
     std::function<void(const call_pointer&, const ice_answer&)> on_answer;
-    /// Called when the pool finds that no replica answers. It is called again some seconds later with `is_last`, and
-    /// must then answer the call.
+    /// Called for a request when no replica answers. If the request is still unanswered a few seconds later, it is
+    /// called again with `is_last` set, and must then answer the request.
     std::function<void(const call_pointer&, bool is_last)> on_alone;
   };
 
   replica_pool(boost::asio::io_context& context, std::shared_ptr<os::loop_inbox> inbox, ports dependencies);
 
-  /// The request's target is `Locator`, `Query` or `LocatorRegistry`. `LocatorRegistry` is never called over TLS, which
-  /// would lend the node's certificate to the caller.
+  /// Forwards a request to a replica. Its target must be `Locator`, `Query` or `LocatorRegistry`. `LocatorRegistry` is
+  /// never called over TLS, because the caller would then act with the node's certificate.
   void pass_on(const call_pointer& call);
 
  private:
@@ -41,7 +41,7 @@ class replica_pool {
     std::shared_ptr<Ice::LocatorPrx> locator;
     std::shared_ptr<Ice::ObjectPrx> query;
     instant heard_at{};
-    instant pinged_at{instant_never};  ///< while a ping is under way
+    instant pinged_at{instant_never};  ///< when the pending ping was sent, if there is one
     instant silent_since{instant_never};
   };
   using replica_pointer = std::shared_ptr<replica>;
@@ -57,7 +57,7 @@ class replica_pool {
 
   void refresh_replicas(instant now);
   void tick();
-  /// Returns false if the job is over.
+  /// Sends the request to the next replica, or gives up, when that is due. Returns false if the job is finished.
   [[nodiscard]] bool advance(const job_pointer& open, instant now);
   [[nodiscard]] bool is_alone(instant now) const;
   void send(const job_pointer& open, const replica_pointer& target);

@@ -25,7 +25,8 @@ constexpr duration answers_save_interval = std::chrono::seconds{10};
 /// How long a shutdown waits for the clients to close their connections.
 constexpr duration close_wait_max = std::chrono::milliseconds{250};
 
-/// `icegridadmin` tries to log in here when it cannot call the master.
+/// The error for an attempt to create a session. `icegridadmin` tries to log in at the local locator when it cannot
+/// reach the master.
 constexpr const char* no_sessions =
     "this is an agent's local locator, which has no sessions, and the client cannot call the master; if the grid uses "
     "TLS, add --Ice.Plugin.IceSSL=IceSSL:createIceSSL --IceSSL.CAs=FILE with the grid's ca.pem, and give a token as "
@@ -108,13 +109,13 @@ class threaded_server final : public server {
   }
 
  private:
-  /// If the node belongs to no grid, the file is left over from a former grid, and is removed.
+  /// Loads a cache file. If the node belongs to no grid, the file is left over from a former grid, and is removed.
   [[nodiscard]] envelope::opened load(const os::state_file& file) const {
     if (database_.is_none()) file.remove();
     return file.load(log_).value_or(envelope::opened{});
   }
 
-  /// Ignores write errors, because the cached answers are only a fallback.
+  /// Saves the table if it has changed. Ignores write errors, because the cached answers are only a fallback.
   void save(answer_table& table, const os::state_file& file) {
     if (table.has_changed()) slow_work_.post([&file, content = table.encode()] { (void)file.save(content); });
   }
@@ -129,7 +130,8 @@ class threaded_server final : public server {
     });
   }
 
-  /// Closing a socket that has unread bytes would reset it, and the client might miss the request to close.
+  /// Waits until the clients have closed their connections. If this side closed a socket with unread bytes, the
+  /// connection would be reset, and the client might miss Ice's close message.
   void await_clients(instant deadline) {
     timer_.expires_after(std::chrono::milliseconds{2});
     timer_.async_wait([this, deadline](boost::system::error_code) {
@@ -216,18 +218,20 @@ class threaded_server final : public server {
     }
     answers_.note(call->request, answer);
     if (call->request.operation == "findObjectById") {
-      // The object may have gone, or have moved to another node.
+      // Also update the cache of this node's own objects, because the object may have been removed, or moved to another
+      // node.
       const auto stored =
           locator::read_identity(call->request.params).map([](const auto& asked) { return request_for(asked.params); });
       if (stored && own_objects_.find(*stored) != nullptr) own_objects_.note(*stored, answer);
     }
     constexpr std::size_t null_reply_bytes = locator::encapsulation_header_bytes + sizeof locator::null_proxy;
     if (!is_for_adapter(call->request) || answer.body.size() != null_reply_bytes) return call->answer(answer);
-    // The replica may not have heard yet of an adapter that has just registered here.
+    // The replica has answered with a null proxy. Check this node's servers too, because the replica may not know yet
+    // of an adapter that has just registered here.
     servers_->locate(call, own_servers::search::active_adapter, [call, answer] { call->answer(answer); });
   }
 
-  /// Returns false unless the call asks for a well-known object of this node's servers.
+  /// Answers a request for a well-known object of this node's servers. Returns false for any other request.
   bool answer_for_own_object(ice_call& call) const {
     const auto asked = locator::read_identity(call.request.params);
     if (!asked || call.request.operation != "findObjectById") return false;

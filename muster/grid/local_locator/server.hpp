@@ -22,7 +22,7 @@ class server {
     config::host_and_port wanted{};
     std::string instance_name{};
     std::filesystem::path directory{};  ///< for the files `locator-port` and `locator-answers`
-    bool checks_callers{false};         ///< the grid uses TLS
+    bool checks_callers{false};         ///< verify which process registers an adapter; set if the grid uses TLS
     std::function<std::shared_ptr<const grid_node::grid_view>()> grid{};  ///< any thread may call it
   };
   struct ports {
@@ -43,7 +43,7 @@ class server {
   virtual void start(const Ice::CommunicatorPtr& communicator, ports dependencies) = 0;
   /// Remembers the well-known objects of the node's servers. Any thread may call it.
   virtual void note_objects(std::vector<catalog::encoded_proxy> objects) = 0;
-  /// Ends the threads, and adds the listening socket to `out`. Call it before the communicator is destroyed. Later
+  /// Stops the threads, and adds the listening socket to `out`. Call it before the communicator is destroyed. Later
   /// calls do nothing.
   virtual void stop(os::passed_sockets& out) = 0;
 

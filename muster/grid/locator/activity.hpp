@@ -26,7 +26,8 @@ enum class startability : std::uint8_t {
   none,
 };
 
-/// Whether a client should wait for such a member of a replica group although other members are active.
+/// Whether a locate request should wait for a replica group's member in this state, even though other members are
+/// active.
 [[nodiscard]] constexpr bool starts_soon(startability value) noexcept {
   return value == startability::startable || value == startability::starting || value == startability::awaited;
 }
@@ -71,7 +72,7 @@ struct activity {
   catalog::persistent_map<catalog::by_id<server_activity>> servers;
   catalog::persistent_map<catalog::by_id<node_activity>> nodes;
   std::size_t disabled_servers{0};
-  catalog::adapter_map failing_adapters;  ///< those of `adapters` whose servers fail their checks, or are withdrawn
+  catalog::adapter_map failing_adapters;  ///< the subset of `adapters` whose servers fail their checks or are withdrawn
 
   [[nodiscard]] bool is_failing(std::string_view adapter) const noexcept {
     return !failing_adapters.empty() && failing_adapters.find(adapter) != nullptr;
@@ -90,8 +91,8 @@ inline constexpr float assumed_load = 1.0F;
 
 /// The adapters that could answer a locate request, of which some are not active yet.
 struct activation_candidates {
-  std::vector<std::string> adapters{};  ///< in the order of the policy
-  std::size_t wanted_count{1};          ///< how many of them the answer should have
+  std::vector<std::string> adapters{};  ///< in the order of the load-balancing policy
+  std::size_t wanted_count{1};          ///< how many adapters the answer should contain
 
   /// The adapters that form the answer if all goes well.
   [[nodiscard]] std::vector<std::string> chosen() const {

@@ -76,8 +76,8 @@ bool has_precedence(const candidate& left, const candidate& right) {
 
 std::uint32_t member_hash(std::string_view id) noexcept { return static_cast<std::uint32_t>(catalog::hash_bytes(id)); }
 
-// Returns the index of the member that follows `last` in `list`, which is sorted by id. A count of requests would not
-// do: it points to another member whenever the list grows or shrinks.
+// Returns the index of the member that follows `last` in `list`, which is sorted by id. A simple request counter would
+// skip or repeat members whenever the list grows or shrinks.
 std::size_t position_after(round_robin_turn last, const candidates& list, const catalog::replica_group& group) {
   const std::size_t position = last.position;
   if (position < list.size() && member_hash(list[position].id()) == last.member) return (position + 1) % list.size();
@@ -86,8 +86,8 @@ std::size_t position_after(round_robin_turn last, const candidates& list, const 
     const auto next = std::upper_bound(list.begin(), list.end(), candidate{&member.entry}, has_lower_id);
     return static_cast<std::size_t>(next - list.begin()) % list.size();
   }
-  // An update has removed that member. If the one after it is gone too, the round begins anew, as IceGrid's does in a
-  // group that was empty.
+  // An update has removed the last chosen member, so continue with its recorded successor. If that is gone too, start
+  // again at the first member, as IceGrid does after a group was empty.
   const auto successor = std::find_if(list.begin(), list.end(), [&](const candidate& member) {
     return static_cast<std::uint16_t>(member_hash(member.id())) == last.successor;
   });

@@ -35,7 +35,8 @@ struct member_preference {
   bool excludes_others{false};
 };
 
-/// Reorders `members`, whose elements have a function `id`.
+/// Moves the preferred members to the front of `members`, and removes the others if `excludes_others` is set. Each
+/// element must have a function `id()`.
 template <typename Members>
 void apply_preference(Members& members, const member_preference& preference) {
   if (preference.first.empty() && !preference.excludes_others) return;
@@ -49,9 +50,10 @@ void apply_preference(Members& members, const member_preference& preference) {
   if (preference.excludes_others) members.erase(std::ranges::find(members, ranks.size(), rank_of), members.end());
 }
 
-/// Orders the members that are active or may become active by the group's load-balancing policy, and selects the first
-/// active ones. Members whose node has missed several pings, or whose `startability` says so, are a last resort. If
-/// `counters` is null or full, round robin begins at a random member.
+/// Selects the members for one locate request. Applies the group's load-balancing policy to the members that are active
+/// or may become active, and takes the first active ones. Members whose node has missed several pings, or with
+/// `startability::last_resort`, are used only if no other is active. If `counters` is null or full, round robin begins
+/// at a random member.
 [[nodiscard]] selection select_members(const catalog::replica_group& group, const activity& activity,
                                        encoding requested, round_robin_counters* counters, prng& random,
                                        const member_preference& preference);

@@ -21,11 +21,11 @@ struct object_entry {
   std::string_view application;
 };
 
-/// `Admin::getObjectInfo`. Fails with `not_found` for an unknown identity.
+/// Implements `Admin::getObjectInfo`. Fails with `not_found` for an unknown identity.
 [[nodiscard]] result<object_entry> find_object_entry(const view& current, catalog::identity_view id);
 
-/// `Admin::getObjectInfosByType`. Objects of applications come first, ordered by category and name. The others follow
-/// in the order of `key_less` (key_order.hpp), which puts shorter names first.
+/// Implements `Admin::getObjectInfosByType`. Objects of applications come first, ordered by category and name. The
+/// others follow in the order of `key_less` (key_order.hpp), which puts shorter names first.
 [[nodiscard]] std::vector<object_entry> list_objects_of_type(const view& current, std::string_view type);
 
 /// `Admin::getAllObjectInfos`: all objects whose identity, written as text, matches the pattern. The order is that of
@@ -39,8 +39,8 @@ struct adapter_entry {
   std::string_view replica_group;
 };
 
-/// `Admin::getAdapterInfo`. If `id` names an adapter, returns that adapter. If it names a replica group, returns the
-/// group's members, possibly none. Otherwise fails with `not_found`.
+/// Implements `Admin::getAdapterInfo`. If `id` names an adapter, returns that adapter. If it names a replica group,
+/// returns the group's members, possibly none. Otherwise fails with `not_found`.
 [[nodiscard]] result<std::vector<adapter_entry>> find_adapter_entries(const view& current, std::string_view id);
 
 /// `Admin::getAllAdapterIds`: first the adapters and replica groups of applications, then the adapters that were

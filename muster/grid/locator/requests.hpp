@@ -44,23 +44,24 @@ struct adapter_registration {
 
 [[nodiscard]] result<request<no_params>> read_no_params(byte_view params);
 
-/// `Locator::findObjectById`, `Query::findObjectById`.
+/// Reads the parameters of `Locator::findObjectById` and `Query::findObjectById`.
 [[nodiscard]] result<request<catalog::identity_view>> read_identity(byte_view params);
 
-/// `Locator::findAdapterById`, `Query::findObjectByType`, `Query::findAllObjectsByType`.
+/// Reads the parameters of `Locator::findAdapterById`, `Query::findObjectByType` and `Query::findAllObjectsByType`.
 [[nodiscard]] result<request<std::string_view>> read_string(byte_view params);
 
-/// `Query::findObjectByTypeOnLeastLoadedNode`.
+/// Reads the parameters of `Query::findObjectByTypeOnLeastLoadedNode`.
 [[nodiscard]] result<request<type_and_sample>> read_type_and_sample(byte_view params);
 
-/// `Query::findAllReplicas`. If the proxy comes in encoding 1.0, it is converted to encoding 1.1.
+/// Reads the parameters of `Query::findAllReplicas`. If the proxy comes in encoding 1.0, it is converted to encoding
+/// 1.1.
 [[nodiscard]] result<request<catalog::encoded_proxy>> read_proxy(byte_view params);
 
-/// `LocatorRegistry::setAdapterDirectProxy`, which has no replica group. Also `setServerProcessProxy`: `adapter_id`
-/// then holds the server's id.
+/// Reads the parameters of `LocatorRegistry::setAdapterDirectProxy`, which has no replica group. It also reads those of
+/// `setServerProcessProxy`, in which case `adapter_id` holds the server's id.
 [[nodiscard]] result<request<adapter_registration>> read_adapter_registration(byte_view params);
 
-/// `LocatorRegistry::setReplicatedAdapterDirectProxy`.
+/// Reads the parameters of `LocatorRegistry::setReplicatedAdapterDirectProxy`.
 [[nodiscard]] result<request<adapter_registration>> read_replicated_adapter_registration(byte_view params);
 
 }  // namespace muster::locator

@@ -69,7 +69,8 @@ struct dynamic_member {
   [[nodiscard]] std::string_view id() const noexcept { return adapter->id(); }
 };
 
-// Leaves out the members that fail the master's check. If all fail, keeps all, because the master may be at fault.
+// Returns the sorted members of a dynamic group, without those that fail the master's check. If all members fail,
+// returns them all, because the fault may be the master's.
 boost::container::small_vector<dynamic_member, 32> dynamic_members_of(const view& current,
                                                                       const catalog::replica_group& group) {
   boost::container::small_vector<dynamic_member, 32> members;

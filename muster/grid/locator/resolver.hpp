@@ -61,12 +61,13 @@ class resolver {
                                            bytes& buffer);
 
   /// Like `find_adapter`, for a request that has waited for adapters to become active, or for a filter. That request
-  /// has already taken its turn in a round-robin group, so this function takes no other.
+  /// has already advanced the group's round robin, so this function does not advance it again.
   [[nodiscard]] static locate_result find_adapter_again(const view& current, std::string_view id, encoding requested,
                                                         prng& random, bytes& buffer,
                                                         const member_preference& preference);
 
-  /// The id of the filter that applies if `id` is a replica group. It is empty for a dynamic group.
+  /// Returns the id of the replica group's filter, which is an empty string for a dynamic group. Returns nothing if
+  /// `id` is not a replica group.
   [[nodiscard]] static std::optional<std::string_view> filter_of(const view& current, std::string_view id) noexcept;
   /// The input of a group's filter: the members that may answer, in the order of the policy.
   [[nodiscard]] std::vector<std::string> list_members(const view& current, std::string_view group, encoding requested,

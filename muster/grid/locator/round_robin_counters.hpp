@@ -11,9 +11,9 @@ namespace muster::locator {
 
 /// The member that round robin has chosen last in a replica group.
 struct alignas(std::uint64_t) round_robin_turn {
-  std::uint32_t member{0};     ///< a hash of its adapter id
-  std::uint16_t position{0};   ///< its index among the members that could be chosen then; only a hint
-  std::uint16_t successor{0};  ///< a part of the hash of the member after it
+  std::uint32_t member{0};     ///< a hash of the chosen member's adapter id
+  std::uint16_t position{0};   ///< the member's index among the candidates at that time; only a hint
+  std::uint16_t successor{0};  ///< the low 16 bits of the next member's hash
 };
 
 /// Keeps the last turn of each replica group that has round-robin balancing. Lock-free; any thread may use it.
@@ -26,7 +26,7 @@ class round_robin_counters {
 
   round_robin_counters();
 
-  /// Null if no slot is free for `group`.
+  /// Returns the group's last choice, claiming a slot for the group if necessary. Returns null if no slot is free.
   [[nodiscard]] std::atomic<round_robin_turn>* last_turn_of(std::string_view group) noexcept;
 
  private:

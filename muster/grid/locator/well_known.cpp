@@ -73,7 +73,7 @@ class builtins_builder {
     add(single_proxy("Locator-" + replica.name, replica.client), locator_type, /*is_listed=*/false);
     add(single_proxy("InternalRegistry-" + replica.name, replica.internal), internal_registry_type);
     if (replica.is_master) {
-      // A master also answers under the names that it has as a slave.
+      // Also give the master the identities with its name as a suffix, which it has while it is a slave.
       const auto add_alias = [&](std::string_view name, const encoded_proxy& adapter, std::string_view type) {
         add(single_proxy(fmt::format("{}-{}", name, replica.name), adapter), type, /*is_listed=*/false);
       };

@@ -39,7 +39,7 @@ struct admin_error {
   admin_failure failure{admin_failure::refused};
   std::string name{};      ///< the item that `failure` refers to; for `locked`, the user who holds the lock
   Ice::Identity object{};  ///< used instead of `name` for objects
-  bool is_stored{false};   ///< a change of an application is stored, although a node could not carry it out
+  bool is_stored{false};   ///< true if the application's change was stored, although a node could not apply it
 };
 
 template <typename T>

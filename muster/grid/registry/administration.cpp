@@ -82,7 +82,8 @@ void administration::promote_replica(const requester& caller, const std::string&
                                                       "that name to Muster.Registry.MasterNames on each replica",
                                                       name)}));
   }
-  // A revoked replica would begin a later term. Once it had a new certificate, its data would replace the grid's.
+  // A replica with a revoked certificate must not be promoted. It would begin a later term without the other replicas.
+  // Once it had a new certificate, that term would win, and its stale data would replace the grid's data.
   if (!force && ports_.service.trust().is_refused()) {
     return answer(refuse({errc::conflict,
                           "this replica cannot be promoted, because the other replicas reject its certificate as "

@@ -54,7 +54,7 @@ class administration : public std::enable_shared_from_this<administration> {
 
   using done = admin_answer<void>;
 
-  /// The settings must outlive this object.
+  /// `settings` must outlive this object.
   administration(const config::registry_settings& settings, ports dependencies);
 
   /// Fails with `not_master` unless this replica accepts changes. On a slave, the error message names the master. Each
@@ -74,7 +74,8 @@ class administration : public std::enable_shared_from_this<administration> {
   // --- Tokens ---
 
   void add_token(const requester& caller, catalog::access_token token, done answer);
-  /// With `Muster.Registry.FirstTokenFile`, refuses to remove the only token, or the last token with the right `admin`.
+  /// Removes a token. If `Muster.Registry.FirstTokenFile` is set, refuses to remove the only token, or the last token
+  /// with the right `admin`.
   void remove_token(const requester& caller, const std::string& name, const done& answer);
 
   // --- Applications ---
@@ -85,9 +86,9 @@ class administration : public std::enable_shared_from_this<administration> {
   void start_update(const requester& caller, admin_answer<std::int32_t> answer);
   void finish_update(const requester& caller, done answer);
 
-  /// These five answer once the connected nodes have applied the change. The change succeeds even if a node is
-  /// disconnected or does not answer. If a node cannot install or update a server, the change stays stored, and the
-  /// answer is an error that says so.
+  /// The next five functions change applications. Each answers once the connected nodes have applied the change. The
+  /// change succeeds even if a node is disconnected or does not answer. If a node cannot install or update a server,
+  /// the change stays stored, and the answer is an error that says so.
   void add_application(const requester& caller, IceGrid::ApplicationDescriptor application, const update_policy& policy,
                        done answer);
   void sync_application(const requester& caller, IceGrid::ApplicationDescriptor application,
@@ -100,30 +101,32 @@ class administration : public std::enable_shared_from_this<administration> {
 
   [[nodiscard]] rollout_keeper& rollouts() noexcept { return rollouts_; }
 
-  /// On success, the pointer is never null.
+  /// Returns the stored application. On success, the pointer is never null.
   [[nodiscard]] admin_result<std::shared_ptr<const IceGrid::ApplicationInfo>> application_info(
       const std::string& name) const;
-  /// Blocks while it reads the file that the property `IceGrid.Registry.DefaultTemplates` names.
+  /// Reads the templates from the file that the property `IceGrid.Registry.DefaultTemplates` names. This call blocks.
   [[nodiscard]] admin_result<IceGrid::ApplicationDescriptor> default_templates() const;
-  /// Muster does not distribute files (IcePatch2), so these two succeed only if there are none to distribute.
+  /// Muster does not distribute files (IcePatch2), so a patch request succeeds only if there are no files to
+  /// distribute.
   [[nodiscard]] admin_result<void> patch_application(const std::string& name) const;
   [[nodiscard]] admin_result<void> patch_server(const std::string& id) const;
 
   // --- Servers and nodes. These work on every replica, also without a master. ---
 
-  /// If the server's node is connected, the `${node.*}` variables in the descriptor are replaced with that node's
-  /// values.
+  /// Describes a deployed server. If the server's node is connected, the `${node.*}` variables in the descriptor are
+  /// replaced with that node's values.
   [[nodiscard]] admin_result<IceGrid::ServerInfo> server_info(const std::string& id) const;
-  /// The node's last report of the server.
+  /// Answers with the server's status, as its node last reported it.
   void server_status(const std::string& id, admin_answer<node_protocol::server_status> answer) const;
-  /// Answers when the server is active.
+  /// Starts a server, and answers when it is active.
   void start_server(const requester& caller, const std::string& id, done answer) const;
-  /// Answers when the process has exited.
+  /// Stops a server, and answers when its process has exited.
   void stop_server(const requester& caller, const std::string& id, done answer) const;
-  /// Takes one step of a rolling restart, for a caller that drives the restart itself. Refuses a disabled server,
-  /// and the last available instance of a service unless the policy `allows_down_nodes`.
+  /// Restarts one server, as one step of a rolling restart that the caller controls. Refuses to restart a disabled
+  /// server. Unless `policy.allows_down_nodes` is set, also refuses to restart the last available instance of a
+  /// service.
   void restart_server(const requester& caller, const std::string& id, const update_policy& policy, const done& answer);
-  /// `signal` is a name or a number.
+  /// Sends a signal, given by name or number, to the server's process.
   void signal_server(const requester& caller, const std::string& id, const std::string& signal, done answer) const;
   void enable_server(const requester& caller, const std::string& id, bool is_enabled, done answer) const;
 
@@ -138,24 +141,25 @@ class administration : public std::enable_shared_from_this<administration> {
   void query_node_load(const std::string& name, admin_answer<node_description> answer) const;
   void ping_node(const std::string& name, done answer) const;
   void shut_down_node(const requester& caller, const std::string& name, done answer) const;
-  /// Answers when the node has withdrawn its adapters, or offers them again. Unless `is_forced`, refuses to drain the
-  /// last available instance of a replica group or a deployed service.
+  /// Drains or resumes a node. Answers when the node has taken its adapters out of service, or has put them back.
+  /// Unless `is_forced`, refuses to drain the last available instance of a replica group or a deployed service.
   void drain_node(const requester& caller, const std::string& name, node_protocol::drain_node command, bool is_forced,
                   const done& answer);
 
-  /// See `role_keeper::retire`.
+  /// Removes an inactive replica from the grid; see `role_keeper::retire`.
   void forget_replica(const requester& caller, const std::string& name, done answer) const;
-  /// See `service::retire_agent`.
+  /// Removes an agent that is gone from the grid; see `service::retire_agent`.
   void forget_agent(const requester& caller, const std::string& name, done answer) const;
-  /// See `role_keeper::promote`.
+  /// Makes the replica `name` the master; see `role_keeper::promote`.
   void promote_replica(const requester& caller, const std::string& name, bool force, done answer) const;
   void pause_takeover(const requester& caller, bool pauses, done answer) const;
 
   // --- Facets and files. On a slave, these work for all servers and nodes, but not for other replicas. ---
 
-  /// For a server, the name of its node. For a node or a replica, its own name. Fails if the process is unknown.
+  /// Returns the name of the daemon that handles requests about `process`: a server's node, or else the node or replica
+  /// itself. Fails if the process is unknown.
   [[nodiscard]] admin_result<std::string> host_of(const process_name& process) const;
-  /// These two may answer on any thread.
+  /// `call_facet` and `read_file` may call `answer` on any thread.
   void call_facet(const requester& caller, const process_name& process, node_protocol::facet_call call,
                   admin_answer<node_protocol::facet_reply> answer) const;
   void read_file(const process_name& process, node_protocol::file_read request,
@@ -178,7 +182,8 @@ class administration : public std::enable_shared_from_this<administration> {
   /// Proposes a change, records it in the `audit_trail`, and logs it if tracing is on for that kind of change.
   void propose(const requester& caller, catalog::change change, service::change_done answer);
 
-  /// `verb` is for the error message: "adding", "updating" or "removing".
+  /// Checks that this replica accepts changes, and that the identity is not reserved. `verb` is for the error message:
+  /// "adding", "updating" or "removing".
   [[nodiscard]] result<void> may_change_object(const Ice::Identity& id, std::string_view verb) const;
   [[nodiscard]] result<void> may_change_object(const catalog::encoded_proxy& proxy, std::string_view verb) const;
 
@@ -188,7 +193,7 @@ class administration : public std::enable_shared_from_this<administration> {
   void enqueue(application_request request);
   /// If `policy.waits`, wraps `answer` so that it waits until the servers are healthy. Call it before the change.
   [[nodiscard]] done with_wait(const std::string& name, const update_policy& policy, done answer) const;
-  // These two run on the strand.
+  // The next two functions run on the strand.
   void begin_change(const application_request& request);
   void await_rollout(const std::string& application, const update_policy& policy, replication::serial serial,
                      done answer);
@@ -202,7 +207,7 @@ class administration : public std::enable_shared_from_this<administration> {
   /// Runs on the strand.
   void begin_drain(const requester& caller, const std::string& name, node_protocol::drain_node command, bool is_forced,
                    const done& answer);
-  /// Runs `work` on the strand, or calls `answer` if the replica has stopped.
+  /// Runs `work` on the strand. If the replica has stopped, calls `answer` with an error instead.
   void post(const done& answer, std::function<void()> work);
   void command_node(const std::string& name, node_protocol::command command, done answer) const;
   void inspect(const process_name& process, node_protocol::inspection request,
@@ -210,8 +215,8 @@ class administration : public std::enable_shared_from_this<administration> {
 
   const config::registry_settings& settings_;
   const ports ports_;
-  change_queue queue_;           ///< belongs to the strand
-  change_queue token_removals_;  ///< belongs to the strand
+  change_queue queue_;           ///< used only on the strand
+  change_queue token_removals_;  ///< used only on the strand
   rollout_keeper rollouts_{*this, ports_.service};
   disruption_guard disruptions_{ports_.service, rollouts_};
 };

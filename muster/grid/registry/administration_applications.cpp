@@ -71,8 +71,8 @@ admin_result<void> verdict_of(const std::string& application, const deployment::
   return tl::unexpected{admin_error{.cause = {errc::conflict, std::move(reason)}, .is_stored = true}};
 }
 
-/// Returns the changed servers that should run. If no server has changed, or the policy allows any server to restart,
-/// returns all servers that should run.
+/// Returns the servers to wait for after a change: normally the changed servers that should run. If no server has
+/// changed, or the policy allows any server to restart, returns all servers that should run.
 std::vector<std::string> servers_to_await(const published_state& before, const published_state& after,
                                           const std::string& name, const update_policy& policy) {
   const auto* application = after.view.state.find_application(name);
@@ -151,7 +151,8 @@ void administration::remove_application(const requester& caller, const std::stri
     self->change_application(caller, name, catalog::remove_application{name}, /*policy=*/{}, answer);
   };
   if (!is_only_kept(*ports_.service.current(), name)) return remove({});
-  // Only a committed change of its application stops a kept server, so deploy the application without servers first.
+  // The database lacks the application, but nodes still run its servers. They stop these servers only after a committed
+  // change of the application, so first deploy it without servers, and then remove it.
   IceGrid::ApplicationDescriptor without_servers;
   without_servers.name = name;
   add_application(caller, std::move(without_servers), /*policy=*/{}, remove);

@@ -142,10 +142,11 @@ void administration::take_restart_steps(const requester& caller, const std::stri
     return [answer, next](const admin_result<void>& outcome) { outcome ? next() : answer(outcome); };
   };
   const auto check = unless_failed([=] { prove(self->ports_.service, id, policy.stable_time, answer); });
-  // A client may start the server between the two steps.
+  // A client's request may start the server on demand between the stop and this start, so "already running" is no
+  // error.
   const auto start = unless_failed([=] { self->start_server(caller, id, accepting_conflict(check)); });
   const auto stop = [=] {
-    // The other instances may have failed during the delay.
+    // Check again for an outage, because the service's other instances may have failed during the rolling delay.
     const auto found = self->disruptions_.outages({rollout::disruption::kind::restart, {id}});
     if (found.empty() || policy.allows_down_nodes) return self->stop_server(caller, id, accepting_conflict(start));
     reinstate(self->ports_.service, id, policy.rolling_delay.value(), [=] {
@@ -209,7 +210,7 @@ void administration::describe_node(const std::string& name, admin_answer<node_de
 }
 
 void administration::query_node_load(const std::string& name, admin_answer<node_description> answer) const {
-  // The node reports its load before it answers a ping.
+  // A ping refreshes the load figures, because the node reports its load before it answers the ping.
   ping_node(name, [&replica = ports_.service, name, answer = std::move(answer)](const admin_result<void>& outcome) {
     answer(outcome ? describe_active(*replica.current(), name) : tl::unexpected{outcome.error()});
   });
@@ -232,7 +233,7 @@ void administration::drain_node(const requester& caller, const std::string& name
   if (!state->nodes.nodes.find(name)->condition) {
     return answer(refuse({errc::incompatible, fmt::format("node '{}' is too old to be drained; upgrade it", name)}));
   }
-  // A resume goes through the strand too, so that it cannot overtake a drain.
+  // A request to resume the node is also posted to the strand, so that it cannot overtake an earlier drain.
   post(answer, [=, this] {
     if (command.is_drained) return begin_drain(caller, name, command, is_forced, answer);
     command_node(name, command, with_audit({caller, "resume_node", name}, answer));
@@ -259,7 +260,8 @@ void administration::begin_drain(const requester& caller, const std::string& nam
   const auto conclude = [&replica = ports_.service, name, release, answer](const admin_result<void>& outcome) {
     replica.sessions().strand().post([&replica, name, release, outcome] {
       if (outcome) return release(outcome);
-      // A drain that has timed out on a hanging disk still takes effect when the disk recovers.
+      // Keep the servers reserved until the node's disk works: a drain that timed out because the disk hangs still
+      // takes effect when the disk recovers.
       const auto has_working_disk = [&replica, name] { return !has_failing_disk(*replica.current(), name); };
       replica.nodes().waiters().add(has_working_disk, instant_never, release);
     });

@@ -27,11 +27,12 @@ void administration::remove_token(const requester& caller, const std::string& na
   if (const auto allowed = may_change(); !allowed) return answer(refuse(allowed.error()));
   const auto finish = [this, answer](const result<replication::serial>& outcome) {
     outcome ? answer({}) : answer(refuse(outcome.error()));
-    // `propose` may fail on another thread.
+    // Post to the strand, because `propose` may report a failure on another thread.
     ports_.service.sessions().strand().post([this] { token_removals_.finish(); });
   };
   const auto begin = [this, caller, name, finish] {
-    // Without any token, the master would store the token from the file again, which may be the one being removed.
+    // Keep at least one token. If none were left, the master would store the token from `FirstTokenFile` again, and
+    // that may be the very token that is being removed.
     if (!settings_.access.first_token_file.empty() &&
         is_last_of_administrators(ports_.service.current()->view.state.tokens(), name)) {
       return finish(fail(

@@ -17,15 +17,16 @@
 
 namespace muster::registry {
 
-/// An HTTP request that an agent has passed on. Any thread may use it.
+/// An HTTP request that an agent has forwarded to this replica. Any thread may use it.
 struct agent_call {
   agents::http_call request;
-  /// Call it with each event of a stream, and then with one final answer. It does not block.
+  /// Sends the response to the agent, without blocking. Call it once for each event of a stream, and then once with the
+  /// final answer.
   std::function<void(agents::http_answer)> answer;
   std::shared_ptr<const std::atomic<bool>> is_open;  ///< false once the agent no longer awaits the answer
 };
 
-/// Serves the agents that are connected to this replica, by driving the `agents::hub`. It belongs to the replica's
+/// Serves the agents that are connected to this replica, by driving the `agents::hub`. Use it only on the replica's
 /// strand.
 class agent_registry {
  public:
@@ -45,7 +46,7 @@ class agent_registry {
   /// Sets the handler of the agents' HTTP requests. Call it before the replica starts. `take` must not block.
   void offer_routes(std::function<void(agent_call)> take) { routes_ = std::move(take); }
 
-  /// See `hub::handle_serving`.
+  /// Notifies the hub that this replica has begun to serve; see `hub::handle_serving`.
   void handle_serving(bool is_new_grid) {
     hub_.handle_serving(is_new_grid, ports_.strand.now(), old_sessions_end_, roster_.expected());
   }
@@ -67,7 +68,8 @@ class agent_registry {
   void cancel_calls(agents::link_id link, std::uint64_t id);
 
   const ports ports_;
-  /// The time by which nodes have dropped their sessions from before this machine's boot. The clock starts at the boot.
+  /// The time by which the sessions that nodes had opened before this machine booted have timed out. The monotonic
+  /// clock starts at boot, so this is zero plus the session timeout.
   const instant old_sessions_end_;
   agents::hub hub_;
   roster_keeper roster_;

@@ -11,7 +11,8 @@ namespace {
 constexpr const char* not_master_message =
     "this replica is not the master any more: create a session at the new master";
 
-/// A master that does not serve yet, or has stepped down, has the role `master` but an empty `master_name`.
+/// Whether this replica is working as the master now. A master that does not serve yet, or has stepped down, has the
+/// role `master` but an empty `master_name`.
 bool is_acting_master(const published_state& state) {
   return state.role == replication::role::master && !state.master_name.empty();
 }
@@ -131,8 +132,9 @@ void allocations::perform_effects(const std::shared_ptr<pending_effects>& pendin
   ports_.metrics.allocated_objects.set_count(table_.held_count());
   ports_.metrics.allocations_waiting.set_count(table_.waiting_count());
   for (const auto& [server, owner] : effects.owner_changes) {
-    // The node would stop the server anyway when it learns that the owner has changed, but only the reply to
-    // `stop_server` shows when the server has stopped. That command must come before the next owner's start.
+    // Stop a released server explicitly. The node would stop it anyway when it learns that the owner has changed, but
+    // only the reply to `stop_server` shows when the server has stopped. That command must come before the next owner's
+    // start.
     const bool was_owned = owned_servers_.erase(server) != 0;
     const auto* entry = was_owned && pending ? find_session_server(offered_state_->view.state, server) : nullptr;
     if (entry != nullptr) ports_.nodes.send(entry->node, node_protocol::stop_server{server}, [pending](const auto&) {});

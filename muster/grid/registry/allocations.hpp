@@ -34,17 +34,19 @@ class allocations {
   };
   using allocate_done = std::function<void(const result<bytes>& proxy)>;
   using release_done = std::function<void(const result<void>&)>;
-  /// The handler keeps a copy of `effects` until its work is done. `await_change` waits until all copies are gone.
+  /// Notifies a session that its allocations may have changed. The handler keeps a copy of `effects` until its work is
+  /// done, because `await_change` waits until all copies are destroyed.
   using change_handler = std::function<void(const std::shared_ptr<void>& effects)>;
 
   allocations(ports dependencies, std::uint64_t seed)
       : ports_{dependencies}, table_{seed}, last_allocation_{seed / 2} {}
 
-  /// Waits for a free object, without a time limit if `timeout` is negative. If the object's server has
-  /// `activation="session"`, `done` runs after the server has started or has failed to start. Any thread may call it.
+  /// Allocates an object to a session. Waits for a free object, without a time limit if `timeout` is negative. If the
+  /// object's server has `activation="session"`, `done` runs after the server has started or has failed to start. Any
+  /// thread may call it.
   void allocate(session::session_id caller, session::allocation_target target, duration timeout, allocate_done done);
-  /// If this frees a server with `activation="session"`, `done` runs after the server has stopped. Any thread may call
-  /// it.
+  /// Releases an allocated object. If this frees a server with `activation="session"`, `done` runs after the server has
+  /// stopped. Any thread may call it.
   void release(session::session_id holder, Ice::Identity id, release_done done);
   /// Fails all waiting requests, and ends all client sessions. Any thread may call it, also more than once.
   void stop();
@@ -52,12 +54,12 @@ class allocations {
   /// and each `change_handler` is done.
   void await_end(session::session_id id, const std::function<void()>& done);
 
-  // The rest is for callers on the strand.
+  // Call the remaining functions only on the strand.
 
   /// Adds a client session. `on_change`, if set, runs whenever the result of `allowed_entries_of` may have changed.
   void handle_created(session::session_id id, std::string user, change_handler on_change);
   void handle_ended(session::session_id id);
-  /// Like `await_end`, for the allocations that the change with this serial has ended.
+  /// Calls `done` when the cleanup is complete for the allocations that were ended by the catalog change `serial`.
   void await_change(replication::serial serial, std::function<void()> done);
   /// What the session's Glacier2 filters must allow: the objects that it has allocated, and all adapters and objects of
   /// the servers that it holds exclusively.
@@ -74,7 +76,8 @@ class allocations {
     change_handler on_change;
   };
 
-  /// Each effect in progress holds a pointer to this, so the last one to finish runs the callbacks.
+  /// Runs callbacks when a group of asynchronous operations has finished. Each operation holds a `shared_ptr` to this
+  /// object, and the destructor runs the callbacks.
   struct pending_effects {
     pending_effects() = default;
     pending_effects(const pending_effects&) = delete;

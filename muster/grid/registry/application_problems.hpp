@@ -11,7 +11,7 @@ namespace muster::registry {
 /// object.
 class application_problems {
  public:
-  /// O(1) if no application has changed since the last call.
+  /// Logs the problems that are new since the last call. It costs O(1) if no application has changed.
   void log_new(const catalog::state& current, event_log& log);
 
  private:

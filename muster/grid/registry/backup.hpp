@@ -22,13 +22,14 @@ struct backup {
 /// the master. `done` runs on the replica's strand.
 void take_backup(service& replica, bool may_be_stale, const std::function<void(result<backup>)>& done);
 
-/// The rows of a state as one stream of bytes, which can be cut anywhere. A row is its table, key and value. The stream
-/// ends with the table 0, whose key is the sum of the rows' checksums.
+/// Serializes the catalog's rows into one byte stream, which may be split into chunks at any position. Each row
+/// consists of a table number, a key and a value. The last row has the table number 0, and its key is the sum of the
+/// other rows' checksums.
 class row_stream {
  public:
   explicit row_stream(catalog::state source) : rows_{std::move(source)} {}
 
-  /// The result is empty after the end.
+  /// Returns the next chunk of at most `bytes_max` bytes, or an empty chunk at the end of the stream.
   [[nodiscard]] bytes next(std::size_t bytes_max);
 
  private:

@@ -25,7 +25,8 @@ class catalog_machine final : public replication::state_machine {
   /// Sets whether to keep the *steps* of a batch: the state after each of its changes. Keeping them has a cost, because
   /// a change then cannot modify the previous state in place.
   void set_keeps_steps(bool is_enabled) noexcept { keeps_steps_ = is_enabled; }
-  /// The steps of the batch that is being published, the oldest first. Read them in the `observer` callback.
+  /// The catalog states after each change of the batch that is being published, oldest first. Read them in the
+  /// `observer` callback.
   [[nodiscard]] const std::vector<catalog::state>& steps() const noexcept { return steps_; }
 
   /// Loads one row of the store at start-up. Fails with `corrupt` if the row is invalid.

@@ -23,7 +23,8 @@ class change_queue {
 
   /// Calls `start` now or later. Fails with `limit_exceeded` if too many changes wait.
   [[nodiscard]] result<void> push(kind change_kind, task start);
-  /// Call it once for each started change, when the change is committed or refused. `start` itself may call it.
+  /// Reports that a started change has been committed or refused. Call it once for each change. The `start` task itself
+  /// may call it.
   void finish();
 
  private:

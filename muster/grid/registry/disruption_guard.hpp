@@ -11,7 +11,7 @@
 namespace muster::registry {
 
 /// Keeps concurrent drains, restarts and rollouts from stopping the last instance of a service. It tracks the servers
-/// that they are about to stop, and passes those to `rollout::find_outages`. It belongs to the strand.
+/// that they are about to stop, and passes those to `rollout::find_outages`. Use it only on the strand.
 ///
 /// The nodes' reports arrive too late for this check. If two drains arrive together, both nodes still report their
 /// instances as available when the second drain is checked. So an operation reserves its servers in the same task that
@@ -22,7 +22,8 @@ class disruption_guard {
 
   disruption_guard(const service& replica, const rollout_keeper& rollouts) : replica_{replica}, rollouts_{rollouts} {}
 
-  /// Returns the outages that `wanted` would cause. Ignores the pending stops of the rollout that is `asking`.
+  /// Returns the outages that `wanted` would cause. Ignores the pending stops of the rollout `asking`, which is the
+  /// caller.
   [[nodiscard]] std::vector<rollout::outage> outages(const rollout::disruption& wanted,
                                                      const rollout_driver* asking = nullptr) const;
 

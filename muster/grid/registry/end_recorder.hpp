@@ -12,10 +12,11 @@
 namespace muster::registry {
 
 /// Records unexpected exits of servers in the audit trail. After a burst of a few events, a server is limited to one
-/// event every ten minutes, which counts the exits since the previous event. It belongs to the strand.
+/// event every ten minutes, which counts the exits since the previous event. Use it only on the strand.
 class end_recorder {
  public:
-  /// Ignores exits before `started_ms`, because the replica's previous process was responsible for them.
+  /// Exits before `started_ms`, the start of this process, are ignored: the replica's previous process had to record
+  /// them.
   end_recorder(audit_trail& audit, std::int64_t started_ms) : audit_{audit}, started_ms_{started_ms} {}
 
   void turn(const deployment::reported_server_map& reported, const catalog::state& stored, instant now);

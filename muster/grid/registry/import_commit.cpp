@@ -17,7 +17,7 @@ replication::commit import_commit(replication::durable_meta meta, const transfer
   history.last = history.acknowledged = replication::serial{first.value() + imported.last_row_key};
   meta.last_role = replication::role::master;
   meta.previous_terms.reset();
-  meta.disk = {};  // the master then adopts its arbiter anew
+  meta.disk = {};  // clearing this makes the master adopt its arbiter again
 
   replication::commit commit;
   commit.operation = replication::commit::kind::replacement_swap;

@@ -7,8 +7,9 @@
 
 namespace muster::registry {
 
-/// The commit that replaces the content of the database with `meta`. Like a new master, the import begins a new term.
-/// The imported data is not in the replication log, so the slaves must catch up from a snapshot.
+/// Builds the commit that replaces the database's content with `imported`. `meta` is the database's current metadata.
+/// Like a new master, the import begins a new term. The imported data is not in the replication log, so the slaves must
+/// catch up from a snapshot.
 [[nodiscard]] replication::commit import_commit(replication::durable_meta meta,
                                                 const transfer::validated_data& imported, prng& random);
 

@@ -84,7 +84,8 @@ result<void> instance_registry::admit_external(catalog::service_edit& wanted) co
   const auto removed = std::get<catalog::deregister_external>(wanted);
   const auto& stored = state->view.state.services();
   if (stored.external_hosts.get(removed.host) != nullptr) return {};
-  // For Consul's clients, the node of an instance in the database is its address.
+  // Consul's clients see the address of an instance in the database as its node name, so compare the host with that
+  // address.
   if (const auto* record = stored.find_instance(removed.instance);
       record != nullptr && record->address() == removed.host) {
     wanted = catalog::deregister_instance{removed.instance};
@@ -106,14 +107,15 @@ result<void> instance_registry::admit(const requester& caller, catalog::check_de
   const auto address = config::parse_ip_address(target->host);
   const auto state = ports_.publisher.current();
   check.origin = services::origin_of(caller.is_proxied ? "" : caller.host(), *own);
-  const auto* taker = state->replicas->find(caller.replica);
-  if (taker == nullptr && !check.origin.machine.empty()) taker = &ports_.publisher.own_endpoints();
-  if (taker != nullptr && address && address->is_loopback()) {
-    check.origin = loopback_checks::origin_at(*taker);
+  const auto* receiver = state->replicas->find(caller.replica);
+  if (receiver == nullptr && !check.origin.machine.empty()) receiver = &ports_.publisher.own_endpoints();
+  if (receiver != nullptr && address && address->is_loopback()) {
+    check.origin = loopback_checks::origin_at(*receiver);
     return services::may_call(*address, services::origin_of("127.0.0.1", *own), *own, settings_);
   }
   if (!check.origin.machine.empty()) {
-    // The next master may be elsewhere, and must still recognise the caller's machine.
+    // Store the caller's public address, so that a later master on another machine still recognises the caller's
+    // machine.
     check.origin.address =
         address && own->has(*address) ? target->host : public_address_of(caller, ports_.publisher.own_endpoints());
   }
@@ -126,7 +128,7 @@ void instance_registry::propose(const requester& caller, services::proposal prop
   ports_.propose(change, [this, is_news, record = audit_record_of(caller, change), proposed = std::move(proposed),
                           done = std::move(done)](const result<replication::serial>& outcome) {
     monitor_.handle_outcome(proposed, outcome.has_value(), ports_.strand.now());
-    if (outcome) unsure_.clear();  // changes are acknowledged in order
+    if (outcome) unsure_.clear();  // changes are acknowledged in order, so all earlier ones are too
     if (!outcome && outcome.error().code == errc::outcome_unknown) unsure_.insert(proposed.subject);
     if (is_news) ports_.audit.add(record, outcome);
     if (done) done(outcome ? result<void>{} : fail(outcome.error()));

@@ -15,14 +15,14 @@
 namespace muster::registry {
 
 /// Validates and proposes changes of registered instances, and drives the `services::monitor`, which tracks their
-/// health. Any thread may call `edit`; the rest belongs to the strand.
+/// health. Any thread may call `edit`; call the other functions only on the strand.
 class instance_registry {
  public:
   struct ports {
     executor& strand;
     const registry::publisher& publisher;
     audit_trail& audit;
-    registry::prober* prober;  ///< null: only TTLs work
+    registry::prober* prober;  ///< if null, only TTL checks work
     std::function<void(const catalog::change&, replication_driver::change_done)> propose;
     std::function<void(replication_driver::change_done)> barrier;
     std::function<std::int64_t()> wall_clock_ms;
@@ -33,9 +33,9 @@ class instance_registry {
   instance_registry(config::service_settings settings, ports dependencies)
       : settings_{std::move(settings)}, ports_{std::move(dependencies)} {}
 
-  /// Adds the caller's address to the edit. Fails like `service::propose`, with `permission_denied` for a check
-  /// that the master may not run, and like `services::claims::check`. A renewal also succeeds on a replica that accepts
-  /// no changes.
+  /// Validates an edit, adds the caller's address to it, and proposes it. Fails with `permission_denied` if the edit
+  /// has a check that the master may not run, and with the errors of `service::propose` and `services::claims::check`.
+  /// A TTL renewal succeeds even on a replica that accepts no changes.
   void edit(const requester& caller, catalog::service_edit wanted, const edit_done& done);
 
   /// In each turn, call `tick` before the commit, and `follow_state` after it.

@@ -9,7 +9,7 @@ namespace muster::registry {
 
 /// A small state file beside the database, for data that must survive a restart.
 struct kept_file {
-  bytes content{};  ///< as it was found at the start
+  bytes content{};  ///< the file's content when the process started
   std::function<result<void>(const bytes&)> save{[](const bytes&) { return result<void>{}; }};
 };
 

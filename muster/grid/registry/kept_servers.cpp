@@ -13,7 +13,7 @@
 namespace muster::registry {
 namespace {
 
-/// The application without its servers on nodes that cannot run them.
+/// Removes from the application the servers whose nodes are down, are drained or have a failing disk.
 descriptor::contents without_unfit_nodes(const published_state& state, descriptor::contents application) {
   const auto is_on_unfit_node = [&](const auto& entry) {
     return is_down(state, entry.node) || is_drained(state, entry.node) || has_failing_disk(state, entry.node);
@@ -23,7 +23,8 @@ descriptor::contents without_unfit_nodes(const published_state& state, descripto
   return application;
 }
 
-/// Whether the node keeps another version of this server. A node before 0.8.0 does not report that.
+/// Whether the node still runs this server with a different plan. Returns false for a node before 0.8.0, which does not
+/// report its plans' fingerprints.
 bool keeps_other_version(const published_state& state, const node_protocol::missing_changes& report,
                          const descriptor::server_entry& server) {
   const auto kept = report.kept_fingerprints.find(server.id);
@@ -33,10 +34,10 @@ bool keeps_other_version(const published_state& state, const node_protocol::miss
   return !plan || node_protocol::fingerprint_of(*plan) != kept->second;
 }
 
-/// What adding an application does to its kept servers.
+/// How adding an application affects those of its servers that nodes are still running.
 struct kept_server_changes {
-  std::set<std::string> stopped;    ///< for good, or to start again
-  std::set<std::string> restarted;  ///< those that start again on the same node
+  std::set<std::string> stopped;    ///< the servers that stop, permanently or for a restart
+  std::set<std::string> restarted;  ///< the stopped servers that start again on the same node
 };
 
 kept_server_changes changes_of_kept_servers(const published_state& state, const std::string& name,

@@ -9,11 +9,12 @@
 /// were rebuilt. The nodes stop or restart those servers all at once when the application is added again.
 namespace muster::registry {
 
-/// Whether nodes keep servers of this application, and the database lacks it.
+/// Whether nodes still run servers of this application although the database does not contain it.
 [[nodiscard]] bool is_only_kept(const published_state& state, const std::string& application);
 
-/// Fails with `conflict` if adding the application would leave one of its services without an instance. With
-/// `accepts_outage`, it fails only if the service would not return, because no node can run its new servers.
+/// Checks that adding the application does not stop all running instances of one of its services; otherwise fails with
+/// `conflict`. With `accepts_outage`, it fails only if the service would stay down, because no node can run its new
+/// servers.
 [[nodiscard]] result<void> check_spares_kept_servers(const published_state& state,
                                                      const IceGrid::ApplicationDescriptor& added, bool accepts_outage);
 

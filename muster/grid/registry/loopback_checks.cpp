@@ -9,9 +9,11 @@ namespace muster::registry {
 namespace {
 
 constexpr std::string_view runner_prefix = "replica ";
-/// The master waits a limited time for a slave's answer.
+/// Limits the timeout of a check that a slave runs for the master, because the master's request to the slave also times
+/// out.
 constexpr std::int64_t delegated_timeout_ms_max = 9000;
-/// A replica that restarts must not make its machine's instances critical.
+/// How long a check keeps its last status while the replica that runs it does not answer. This keeps a restart of the
+/// replica from making its machine's instances critical.
 constexpr duration runner_absence_max = std::chrono::seconds{15};
 
 node_protocol::inspection_result to_reply(const services::probe_outcome& outcome) {

@@ -13,7 +13,7 @@ namespace muster::registry {
 
 /// Runs each health check on the right replica. A loopback address in a check refers to the machine of the replica that
 /// received the registration. The master schedules such a check like any other, but delegates each run to that replica.
-/// This class belongs to the strand.
+/// Use this class only on the strand.
 class loopback_checks {
  public:
   using probe_done = std::function<void(services::probe_outcome)>;
@@ -21,7 +21,7 @@ class loopback_checks {
   /// `runner` may be null.
   loopback_checks(executor& strand, const publisher& published, replica_inspections& inspections, prober* runner);
 
-  /// Returns the origin that makes `replica` run a check.
+  /// Returns the value of a check's `origin` field that assigns the check to `replica`.
   [[nodiscard]] static catalog::check_origin origin_at(const replica_endpoints& replica);
 
   /// Runs any probe, here or at the replica that its origin names. Calls `done` once, on any thread.
@@ -37,7 +37,7 @@ class loopback_checks {
   const publisher& publisher_;
   replica_inspections& inspections_;
   prober* prober_;
-  std::map<std::string, instant> missed_since_;  ///< since when each replica has not answered, by name
+  std::map<std::string, instant> missed_since_;  ///< when each replica first failed to answer, by name
 };
 
 }  // namespace muster::registry

@@ -15,8 +15,8 @@
 
 namespace muster::registry {
 
-/// Keeps the replica's `trust::machine_book`, and records an event for each machine that joins, comes back from another
-/// address, or begins to run programs. It belongs to the replica's strand.
+/// Maintains the replica's list of known machines (`trust::machine_book`), and records an event for each machine that
+/// joins, comes back from another address, or begins to run programs. Use it only on the replica's strand.
 class machine_keeper {
  public:
   struct ports {
@@ -28,11 +28,12 @@ class machine_keeper {
   machine_keeper(kept_file file, ports dependencies);
 
   void handle_node(const deployment::node_news& news);
-  /// Another replica has introduced itself.
+  /// Records the machine of another replica that has connected to this one.
   void handle_replica(const std::string& name, const trust::peer& origin);
-  /// Call it in each turn, and at `next_deadline`.
+  /// Updates the list of machines from `state`, and saves it when that is due. Call it in each turn, and at
+  /// `next_deadline`.
   void follow(const published_state& state, instant now);
-  /// Writes the book to disk if it has changed. `follow` calls it at most once a second.
+  /// Writes the list of machines to disk if it has changed. `follow` calls it at most once a second.
   void save();
 
   [[nodiscard]] const trust::machine_book& book() const noexcept { return book_; }
@@ -49,9 +50,9 @@ class machine_keeper {
   const ports ports_;
   trust::machine_book book_;
   const std::function<result<void>(const bytes&)> save_;
-  catalog::state stored_;                         ///< as of the last `follow`
-  std::shared_ptr<const replica_list> replicas_;  ///< as of the last `follow`
-  std::set<std::string> forgotten_;               ///< the agents that those replicas have listed as forgotten
+  catalog::state stored_;                         ///< the catalog at the last call of `follow`
+  std::shared_ptr<const replica_list> replicas_;  ///< the replicas at the last call of `follow`
+  std::set<std::string> forgotten_;               ///< the agents that `replicas_` list as forgotten
   bool is_saved_{true};
   instant next_save_at_{};
   std::string logged_failure_;

@@ -13,7 +13,8 @@ namespace muster::registry {
 /// stop that server. This expands the descriptor, which may take long.
 [[nodiscard]] bool deploys_what_0_2_refuses(const catalog::change& change, const catalog::state& current);
 
-/// Returns the nodes on which the change deploys a server that uses `feature`. This also expands the descriptor.
+/// Returns the nodes on which the change deploys a server that uses `feature`. This expands the descriptor, which may
+/// be slow.
 [[nodiscard]] std::set<std::string> nodes_that_need(const deployment::server_feature& feature,
                                                     const catalog::change& change, const catalog::state& current);
 

@@ -53,9 +53,9 @@ class node_registry {
 
   /// Call it once, before the first message. The transport must live until the strand has stopped.
   void attach(node_transport& transport) noexcept { transport_ = &transport; }
-  /// `origin` is used only if `message` is a `hello`.
+  /// Handles a message from a node. `origin` is used only if `message` is a `hello`.
   void handle_message(node_protocol::link_id link, trust::peer origin, node_protocol::to_replica message);
-  /// An unknown link is ignored.
+  /// Reports that the link to a node has closed. An unknown link is ignored.
   void handle_closed(node_protocol::link_id link);
 
   /// Sends a command to a node. The command fails immediately if the node has no session and is not expected to connect
@@ -69,9 +69,10 @@ class node_registry {
   /// configuration (`server_plan`) before any later command.
   void set_owner(std::string server, descriptor::server_owner owner);
 
-  /// Names the servers that an import has disabled. Their nodes disable them on installation.
+  /// Sets the servers that an import has disabled. Their nodes disable these servers when they install them.
   void set_disabled_by_import(std::vector<std::string> servers);
-  /// Applies to the changes that are proposed from now until the next call. Only `style.application` may change.
+  /// Sets how nodes apply the changes that are proposed from now until the next call. During that time, only the
+  /// application `style.application` may be changed.
   void set_update_style(deployment::update_style style);
   /// Waits until the nodes affected by a change have carried it out. `serial` is the change's number, from
   /// `service::propose`.
@@ -83,7 +84,8 @@ class node_registry {
   void await_active(std::string id, locator::activation_candidates candidates, request_done done);
 
   // `registry::service` calls the following functions on the strand.
-  // The callers that wait for a condition of the nodes' reports.
+  //
+  // Returns the list of callers that wait until the nodes' reports meet some condition.
   [[nodiscard]] state_waiters& waiters() noexcept { return waiters_; }
   /// Passes the replica's state to the `node_tracker`, which implements the protocol with the nodes. Then sends the
   /// messages and runs the callbacks that have become due since the previous `turn`.
@@ -94,7 +96,7 @@ class node_registry {
   void set_publishes_steps(bool is_enabled) noexcept { publishes_steps_ = is_enabled; }
   /// Sends the revocations to the nodes in the next turn. Call it only if the grid's certificates have roles.
   void set_revocations(const trust::revocations& list);
-  /// A link that has closed is ignored.
+  /// Sends `data` to an agent. Does nothing if the link has closed.
   void send_to_agent(node_protocol::link_id link, const node_protocol::to_node& data) { transport_->send(link, data); }
   /// Ends all sessions, refuses new ones, and answers all waiting callers.
   void close();
@@ -115,12 +117,13 @@ class node_registry {
 
   std::unique_ptr<deployment::node_tracker> tracker_;
   std::shared_ptr<const published_state> last_state_;                ///< the state that the tracker knows
-  boost::unordered_flat_map<std::uint64_t, request_done> requests_;  ///< by ticket
-  boost::unordered_flat_map<std::uint64_t, rollout_done> rollouts_;  ///< by ticket
+  boost::unordered_flat_map<std::uint64_t, request_done> requests_;  ///< the pending callbacks, by ticket
+  boost::unordered_flat_map<std::uint64_t, rollout_done> rollouts_;  ///< the pending callbacks, by ticket
   state_waiters waiters_;
   std::uint64_t last_ticket_{0};  ///< a ticket is the id of a request; the tracker's answer carries it
   bool publishes_steps_{false};
-  bool was_term_replicated_{false};  ///< tracked here, because the published state lacks it
+  /// Whether the current term was replicated at the last `turn`; `last_state_` does not show this.
+  bool was_term_replicated_{false};
 };
 
 }  // namespace muster::registry

@@ -7,7 +7,7 @@
 
 namespace muster::registry {
 
-/// Runs a replica's checks of HTTP, TCP and gRPC. It is called on the strand, and must not block.
+/// Runs a replica's HTTP, TCP and gRPC health checks. It is called on the strand, and must not block.
 class prober {
  public:
   prober() = default;
@@ -16,7 +16,7 @@ class prober {
   virtual ~prober() = default;
 
   [[nodiscard]] virtual std::shared_ptr<const services::machine> own_machine() = 0;
-  /// Obeys `services::may_call`. Calls `done` once, on any thread.
+  /// Runs one probe, connecting only to addresses that `services::may_call` allows. Calls `done` once, on any thread.
   virtual void run(const services::probe& wanted, std::function<void(services::probe_outcome)> done) = 0;
 };
 

@@ -11,7 +11,8 @@ namespace {
 
 using instance_state = rollout::availability;
 
-/// Also finds a server that its node keeps although the database lacks it.
+/// Returns the node's latest report about a server, or null. Also finds a server that still runs although the database
+/// lacks it.
 const deployment::reported_server* report_of(const published_state& state, const std::string& id) {
   const bool is_deployed = state.view.state.find_server(id) != nullptr;
   return (is_deployed ? state.nodes.servers : state.nodes.leaving_servers).find(id);
@@ -57,7 +58,8 @@ instance_state availability_of(const published_state& state, const descriptor::a
   return starts_on_demand || serves(state, server.id) ? instance_state::available : instance_state::starting;
 }
 
-/// Unlike a locate request, a DNS query waits only for a server that it wakes. Other idle instances are not available.
+/// Converts an instance's health to its availability. An idle instance counts as available only if a DNS query can
+/// start it: unlike a locate request, a DNS query waits only for a server that it starts itself.
 instance_state availability_of(const services::verdict& judged) {
   if (judged.status != catalog::health::critical || (judged.is_idle && judged.can_wake)) {
     return instance_state::available;

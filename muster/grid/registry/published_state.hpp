@@ -21,15 +21,16 @@ namespace muster::registry {
 
 /// Facts about the origin of a replica's database, such as a restore or a forced promotion.
 struct database_past {
-  /// The number of the last term that was begun by force or on a copy, and so may lack acknowledged changes.
+  /// The number of the last term that began with a forced promotion or on a copy of the database. Such a term may lack
+  /// acknowledged changes.
   std::uint64_t last_forced_term{0};
   bool is_lost{false};           ///< see `replication::durable_meta::lost`
   bool is_just_restored{false};  ///< see `replica::is_just_restored`
   /// The database was restored, and its replica has since neither become the master nor caught up with one.
   bool awaits_role{false};
   bool awaits_founding{false};  ///< see `replica::awaits_founding`
-  /// Since this process started, the replica has neither begun a term nor served together with another replica. With an
-  /// arbiter, each master begins a term.
+  /// True if nothing has confirmed this replica's data since the process started: it has neither begun a term nor
+  /// served together with another replica. With an arbiter, every master begins a term, which clears this flag.
   bool is_unconfirmed{false};
 };
 
@@ -50,7 +51,8 @@ struct replica_list {
 /// of the role or of the replicas makes a new one. A reader keeps its `shared_ptr` to the state while it reads.
 struct published_state {
   locator::view view;
-  std::shared_ptr<const locator::view> view_with_kept;  ///< null unless there are `services::kept_programs`
+  /// `view` plus the `services::kept_programs`; null if there are none.
+  std::shared_ptr<const locator::view> view_with_kept;
   deployment::grid_state nodes;
   std::shared_ptr<const replica_list> replicas;  ///< never null
   /// This replica and the other replicas that it remembers. Never null while `accepts_changes` is true.
@@ -84,8 +86,8 @@ struct published_state {
   /// False during the first seconds after the start, while nodes are still expected to connect. An incomplete answer
   /// would make a load balancer drop healthy servers.
   bool knows_services{false};
-  std::shared_ptr<const services::cluster_state> cluster;  ///< null unless this replica has joined one
-  bool is_stalled{false};                                  ///< see `publisher::show_stall`
+  std::shared_ptr<const services::cluster_state> cluster;  ///< null unless this replica has joined an actor cluster
+  bool is_stalled{false};                                  ///< the strand is stuck; see `publisher::show_stall`
   bool is_moving{false};                                   ///< a migration from IceGrid is in progress
 
   /// Whether this replica is stalled, and another master has taken over.
@@ -93,7 +95,8 @@ struct published_state {
     return is_stalled && role == replication::role::slave && phase == replication::phase::stepped_down;
   }
 
-  /// This master has restarted, and has not heard from its slaves since. One of them may have been promoted meanwhile.
+  /// Whether this master has restarted, and has not heard from its slaves since. One of them may have been promoted
+  /// meanwhile.
   [[nodiscard]] bool may_have_been_replaced() const noexcept {
     return accepts_changes && past.is_unconfirmed && members->size() > 1;
   }
@@ -116,8 +119,8 @@ struct published_state {
     return name == config::master_replica_name && !master_name.empty() ? master_name : name;
   }
 
-  /// The user who has begun or resumed the application's rollout, if the master drives one. A master of 0.2.0 gives an
-  /// empty name.
+  /// Returns the user who began or resumed the application's rollout, or nothing if the master is not running a rollout
+  /// of it. The name is empty if the master runs release 0.2.0.
   [[nodiscard]] std::optional<std::string> user_of_running_rollout(const catalog::application& application) const {
     const auto* master = replicas->find(master_name);
     if (!application.rollout || master == nullptr) return std::nullopt;

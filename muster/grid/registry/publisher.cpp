@@ -22,8 +22,8 @@ std::map<std::string, service_instance> instances_of(const replica_list& list) {
   return out;
 }
 
-/// A master that knows of a better replica must not call itself `Registry`. If it did, `icegridadmin` would log in
-/// there, regardless of where the locator points.
+/// Whether this replica presents itself as the master, under the identity `Registry`. It must not if it knows of a
+/// replica with newer data: `icegridadmin` would log in here, regardless of where the locator points.
 bool is_shown_as_master(const replication::replica& replica) {
   return replica.own_role() == replication::role::master && !replica.better_replica();
 }
@@ -57,7 +57,8 @@ void publisher::start(observer on_published) {
       known_replicas.end()) {
     last_master_name_ = config::master_replica_name;
   }
-  // Refine that guess: only a master announces slaves, and the latest announcement comes last in the list.
+  // Look for a better guess than the default name. Only a master lists slaves in its endpoints, and the most recent
+  // entry comes last.
   for (const auto& known : known_replicas) {
     const bool was_master = !decode_replica_endpoints(known.endpoints).value_or(replica_endpoints{}).slaves.empty();
     if (was_master && driver_.replica().meta().last_role == replication::role::slave) last_master_name_ = known.name;
@@ -233,7 +234,7 @@ std::vector<problems::replica_view> publisher::replica_views() const {
        .condition = own_endpoints_.condition,
        .driven_rollouts = own_endpoints_.driven_rollouts,
        .pauses_removal = own_endpoints_.pauses_removal,
-       // A slave with a full disk has left its master, which is no sign that the master is gone.
+       // A slave with a full disk disconnects from its master, so do not report that the master is gone.
        .lacks_master = state->master_name.empty() &&
                        !(state->role == replication::role::slave && driver_.replica().has_storage_trouble()),
        .trouble = driver_.replica().trouble(),
@@ -245,7 +246,8 @@ std::vector<problems::replica_view> publisher::replica_views() const {
         {replica.published.name, active, replica.condition, replica.driven_rollouts, replica.pauses_removal});
   }
   for (auto& view : views) {
-    if (view.name != state->master_name) view.driven_rollouts.clear();  // a former master may still await a server
+    // Only the master's rollouts count; a former master may still list one that waits for a server.
+    if (view.name != state->master_name) view.driven_rollouts.clear();
   }
   if (state->accepts_changes) add_inactive_replicas(views);
   return views;
@@ -255,7 +257,8 @@ std::vector<problems::replica_view> publisher::all_replicas() const {
   auto views = replica_views();
   const auto state = current();
   if (state->accepts_changes) return views;
-  // Prefer the master's list, because this slave may have been down when an operator retired a replica.
+  // Prefer the master's list of slaves to this slave's own, because this slave may have been down when an operator
+  // retired a replica.
   const auto* master = replicas_->find(state->master_name);
   if (master == nullptr || master->slaves.empty()) add_inactive_replicas(views);
   const auto slaves =

@@ -32,7 +32,7 @@ class publisher {
   /// Publishes the first state. Call it once the driver has loaded the store. `on_published` gets each state.
   void start(observer on_published);
 
-  /// Never null after `start`.
+  /// Returns the latest published state. It is never null after `start`.
   [[nodiscard]] std::shared_ptr<const published_state> current() const noexcept {
     return current_.load(std::memory_order_acquire);
   }
@@ -54,20 +54,21 @@ class publisher {
   /// Sets the current problem of the migration from IceGrid. The first call marks the grid as migrating, and must come
   /// before `start`.
   void set_move_trouble(const std::string& trouble);
-  /// Sets `published_state::knows_services` permanently, once no node is awaited.
+  /// Sets `published_state::knows_services` permanently, once this replica no longer waits for any node to connect.
   void confirm_services();
   /// Publishes the problem that the strand is stuck, until the strand's next turn. Any thread may call it. With a
   /// `successor`, it also redirects clients to that master. Does nothing unless `seen` is still the current state.
   void show_stall(std::shared_ptr<const published_state> seen, const std::string& successor);
-  /// Publishes the problems that follow from the published state. Call it once all parts of that state agree.
+  /// Derives the problems from the published state, and publishes them. Call it only when all parts of that state have
+  /// been updated.
   void update_problems();
 
   [[nodiscard]] const replica_endpoints& own_endpoints() const noexcept { return own_endpoints_; }
   /// The active replicas and this one. A master adds the other slaves that it remembers.
   [[nodiscard]] std::vector<problems::replica_view> replica_views() const;
-  /// `replica_views`, and on a slave also the missing replicas.
+  /// Returns `replica_views()`. On a slave, it adds the replicas that are missing.
   [[nodiscard]] std::vector<problems::replica_view> all_replicas() const;
-  /// Adds the replicas that this one remembers, unless `views` has them.
+  /// Appends to `views` each replica that this replica remembers and that is not listed yet.
   void add_inactive_replicas(std::vector<problems::replica_view>& views) const;
   /// Fails with `incompatible` unless all other replicas run at least the release `needed`.
   [[nodiscard]] result<void> check_all_run(catalog::release needed) const;
@@ -75,7 +76,7 @@ class publisher {
  private:
   /// Returns nothing if this replica has never met a master.
   [[nodiscard]] std::optional<replica_endpoints> endpoints_of_last_master() const;
-  /// `replica_views`, and what the master says about its slaves.
+  /// Returns the input for detecting problems: `replica_views()`, combined with the master's reports about its slaves.
   [[nodiscard]] std::vector<problems::replica_view> examined_replicas() const;
   void update_members();
   void update_services(published_state& state);
@@ -92,7 +93,7 @@ class publisher {
   std::shared_ptr<const replication::replica_set> replica_set_;
   std::shared_ptr<const locator::well_known> builtins_;  ///< the registry's own objects, such as its locator
   std::shared_ptr<const replica_list> replicas_;
-  std::map<std::string, service_instance> replica_instances_;  ///< the service `consul`
+  std::map<std::string, service_instance> replica_instances_;  ///< the instances of the built-in service `consul`
   deployment::grid_state nodes_;
   std::shared_ptr<const services::cluster_state> cluster_;
   catalog::named_map<catalog::hosted> agents_;

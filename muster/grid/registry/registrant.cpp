@@ -25,8 +25,9 @@ bool registers_at_agent(const descriptor::server_entry& server, const published_
   return plan && grid_node::uses_local_locator(*plan, {.local_locator = "the agent's"});
 }
 
-/// A server in a container may call from any address. So any host may make the first registration, but later ones must
-/// come from a host of the registered endpoints.
+/// Whether the caller at `host` could be the server itself, running in a container. Such a server may call from any
+/// address. So any host may make the first registration, but later ones must come from a host of the registered
+/// endpoints.
 bool may_be_container(const std::string& host, const descriptor::server_entry& server, const std::string& adapter,
                       const published_state& state) {
   if (registers_at_agent(server, state)) return false;

@@ -93,7 +93,8 @@ void registrar::register_adapter(adapter_registration registration, registration
   auto log_and_answer = [this, id = registration.adapter_id, group = registration.replica_group_id,
                          is_removal = registration.proxy.is_null(),
                          done = std::move(done)](registration_outcome outcome) {
-    // Do not log it if a server that is being removed deregisters an adapter that the registry has already forgotten.
+    // Log a refusal, except when a server that is being removed deregisters an adapter that the registry has already
+    // forgotten.
     if (!outcome && !(is_removal && outcome.error().failure == registration_failure::adapter_unknown)) {
       log_refusal({id, group, /*proxy=*/{}}, outcome.error());
     }

@@ -56,10 +56,12 @@ class registrar {
   /// an application needs `IceGrid.Registry.DynamicRegistration` on the slave as well as on the master.
   [[nodiscard]] registration_outcome may_forward(const adapter_registration& registration) const;
   [[nodiscard]] static registration_outcome may_forward(const process_registration& /*registration*/) { return {}; }
-  /// Succeeds if the grid has no roles, or if no application deploys the adapter or server.
+  /// Checks that the caller may change this registration. Always succeeds if the grid's certificates have no roles, or
+  /// if no application deploys the adapter or server.
   [[nodiscard]] registration_outcome check_caller(const adapter_registration& registration) const;
   [[nodiscard]] registration_outcome check_caller(const process_registration& registration) const;
-  /// Returns false, and does not use `done`, if the adapter or server is not part of a deployed application.
+  /// Sends the registration to the server's node. Returns false, and does not use `done`, if the adapter or server is
+  /// not part of a deployed application.
   [[nodiscard]] bool pass_to_node(const adapter_registration& registration, registration_done& done);
   [[nodiscard]] bool pass_to_node(const process_registration& registration, registration_done& done);
   void register_on_master(adapter_registration registration, registration_done done);

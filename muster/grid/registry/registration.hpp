@@ -25,14 +25,14 @@ struct adapter_registration {
   std::string replica_group_id;  ///< empty if the adapter is in no group
   catalog::encoded_proxy proxy;
   std::string address{};               ///< the network address of the server, or of the slave that forwards the request
-  std::optional<registrant> caller{};  ///< only where the grid has roles
+  std::optional<registrant> caller{};  ///< set only if the grid's certificates have roles
 };
 
 /// A server's request to register its `Ice::Process` object: `Ice::LocatorRegistry::setServerProcessProxy`.
 struct process_registration {
   std::string server_id;
   catalog::encoded_proxy process;
-  std::optional<registrant> caller{};  ///< only where the grid has roles
+  std::optional<registrant> caller{};  ///< set only if the grid's certificates have roles
 };
 
 /// Why a registration failed. The server receives the exception named beside the value, or `Ice::UnknownException`

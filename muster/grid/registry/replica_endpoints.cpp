@@ -110,7 +110,7 @@ result<replica_endpoints> decode_replica_endpoints(byte_view input) {
   }
   endpoints.published.has_user_account_mapper = in.u8() != 0;
   if (in.failed()) return fail(errc::corrupt, "the encoded endpoints of a replica end too early");
-  auto& condition = endpoints.condition;  // a text that is not there reads as empty
+  auto& condition = endpoints.condition;  // if an older release omits these strings, they are read as empty
   for (auto* text : {&condition.version, &condition.disk_warning, &condition.certificate_warning}) *text = in.string();
   for (auto count = in.u64(); count != 0 && !in.failed(); --count) endpoints.driven_rollouts.push_back(in.u64());
   endpoints.pauses_removal = in.u8() != 0;

@@ -19,11 +19,13 @@ struct replica_endpoints {
   /// The replica's name, and proxies with its published endpoints. `published.is_master` is not encoded: the receiver
   /// sets it from the list of serving replicas (`replication::replica_set`).
   locator::active_replica published;
-  std::string host;                              ///< the machine's name, for `IceGrid::RegistryInfo`
-  node_protocol::daemon_condition condition{};   ///< release 0.1.0 sends none
-  std::vector<std::uint64_t> driven_rollouts{};  ///< the row keys of their applications; sent with `condition`
-  bool pauses_removal{false};                    ///< see `services::monitor`; sent with `condition`
-  std::string url{};                             ///< of the HTTP server; sent with `condition`
+  std::string host;                             ///< the machine's name, for `IceGrid::RegistryInfo`
+  node_protocol::daemon_condition condition{};  ///< the version and warnings; release 0.1.0 does not send them
+  /// The row keys of the applications whose rollouts this replica runs; sent only with `condition`.
+  std::vector<std::uint64_t> driven_rollouts{};
+  /// Automatic removal of instances is paused (see `services::monitor`); sent only with `condition`.
+  bool pauses_removal{false};
+  std::string url{};  ///< the URL of the replica's HTTP server; sent only with `condition`
   /// The user who has begun or resumed each of `driven_rollouts`, in the same order. Release 0.2.0 sends none.
   std::vector<std::string> rollout_users{};
   bool refuses_changes{false};  ///< this master cannot acknowledge changes now; release 0.2.0 does not send it
@@ -32,11 +34,12 @@ struct replica_endpoints {
   std::map<std::string, std::string> slaves{};
   agents::roster_summary roster{};
   std::map<std::string, std::string> disputes{};  ///< see `replica::open_disputes`
-  trust::revocations revoked{};                   ///< releases before 0.5.0 send none
-  /// The first of `diverged_tail_files::find_undecided`. Releases before 0.6.0 send none.
+  trust::revocations revoked{};                   ///< the revoked certificates; releases before 0.5.0 do not send them
+  /// The first file of diverged changes that an operator has yet to apply or discard
+  /// (`diverged_tail_files::find_undecided`). Releases before 0.6.0 do not send it.
   std::string undecided_tail{};
-  /// The slaves that have no space for changes. A slave names itself, and its master repeats that for the others.
-  /// Releases up to 0.7.0 send none.
+  /// The slaves whose storage is full. Such a slave lists itself, and its master passes the names on to the other
+  /// replicas. Releases up to 0.7.0 do not send this field.
   std::vector<std::string> full_slaves{};
   /// The ids of all rollouts that the replica drives. They are not encoded, so a replica knows only its own.
   std::vector<std::string> rollout_ids{};
@@ -44,7 +47,8 @@ struct replica_endpoints {
   std::map<std::string, std::string> rollout_waits{};
 };
 
-/// The first byte is the version of the format. A later version may add fields at the end; older readers ignore them.
+/// Encodes the endpoints. The first byte is the version of the format. A later version may add fields at the end; older
+/// readers ignore them.
 [[nodiscard]] bytes encode(const replica_endpoints& endpoints);
 /// Fails with `corrupt` for bytes that no version of `encode` writes.
 [[nodiscard]] result<replica_endpoints> decode_replica_endpoints(byte_view input);

@@ -26,13 +26,15 @@ class replica_inspections {
   replica_inspections(std::string own_name, executor& strand, replication_driver& driver, transport& peers)
       : own_name_{std::move(own_name)}, strand_{strand}, driver_{driver}, peers_{peers} {}
 
-  /// Call it once, before the first inspection of this replica.
+  /// Sets the function that inspects this process. Call it once, before the first inspection of this replica.
   void attach(inspector inspect_self) { inspect_self_ = std::move(inspect_self); }
 
-  /// A master's call to this facet runs the check that the operation names; see `loopback_checks`.
+  /// The facet through which the master makes a slave run a health check. The operation name is the check's id; see
+  /// `loopback_checks`.
   static constexpr std::string_view check_facet = "Muster.Check";
   using check_runner = std::function<void(const std::string& check_id, const node_protocol::inspection_done&)>;
-  /// Call it once, before the replica starts. `run` is called on the strand.
+  /// Sets the function that runs health checks for the master. Call it once, before the replica starts. `run` is called
+  /// on the strand.
   void offer_checks(check_runner run) { run_check_ = std::move(run); }
 
   void inspect(const std::string& replica, node_protocol::inspection request,

@@ -27,8 +27,8 @@ class replica_metrics {
   void count_event(const replication::event& core_event);
 
   void measure_catalog(const catalog::state& state);
-  /// Updates most metrics in every call. Those of the replication log and of the slaves are updated only if an interval
-  /// has passed, or `count_event` was called, since their last update.
+  /// Updates the replica's metrics. The metrics of the replication log and of the slaves are rate-limited: they are
+  /// updated only after an interval, or after a call of `count_event`.
   void measure_replica(const replication::replica& replica, activity current, instant now);
 
  private:

@@ -122,7 +122,8 @@ void replication_driver::propose(const catalog::change& change, change_done done
   const auto now = strand_.now();
   const auto ticket = add_waiter({.done = std::move(done), .start_time = now});
   if (is_no_op(change)) {
-    // This replica already has the state that the caller asks for, but that state may be unacknowledged or outdated.
+    // The change would have no effect, but the local state may be unacknowledged or stale. A barrier confirms it before
+    // the caller gets the answer.
     replica_->handle_barrier(ticket, now);
   } else {
     replica_->handle_proposal(ticket, catalog::encode(change), now);
@@ -160,7 +161,8 @@ void replication_driver::tick(instant now) {
   if (now >= tails_due_) look_at_tails(now);
 }
 
-// An operator applies or discards a tail by changing only its file, so the driver polls while a tail is undecided.
+// Checks for files of diverged changes (*tails*). An operator who applies or discards a tail changes only its file, and
+// does not notify the replica. So the driver polls every second while a tail is undecided.
 void replication_driver::look_at_tails(instant now) {
   const auto found = tails_.find_undecided();
   if (found) undecided_tail_ = found->empty() ? "" : found->front();
@@ -209,7 +211,8 @@ void replication_driver::perform(replication::ready& effects) {
   for (const auto& event : effects.events) report(event);
   answer(std::move(effects.completions));
   if (effects.discovery) peers_.discover(std::move(*effects.discovery));
-  // Calls to the arbiter start on the strand. So if a commit hangs, the renewals stop and the master loses its role.
+  // Calls to the arbiter start on the strand. So if a commit hangs, the master stops renewing its record at the
+  // arbiter, and loses its role.
   if (effects.arbiter_call) {
     arbiter_->call(*std::move(effects.arbiter_call), [this](result<arbiter::record> reply) {
       strand_.post([this, reply = std::move(reply)] { replica_->handle_arbiter_answer(reply, strand_.now()); });

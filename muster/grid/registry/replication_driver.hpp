@@ -55,12 +55,13 @@ class replication_driver {
   /// Whether this replica has a database and has completed its start, so that it may answer clients.
   [[nodiscard]] bool is_serving() const;
 
-  /// The first of `diverged_tail_files::find_undecided`; empty if there is none.
+  /// The first file of diverged changes that an operator has yet to apply or discard; empty if there is none.
   [[nodiscard]] const std::string& undecided_tail() const noexcept { return undecided_tail_; }
 
   /// Whether a change is certain to have no effect if it is proposed now.
   [[nodiscard]] bool is_no_op(const catalog::change& change) const;
-  /// `done` gets the change's serial once all active replicas have the change, or an error (see `service::propose`).
+  /// Proposes a change. `done` gets the change's serial once all active replicas have the change, or an error (see
+  /// `service::propose`).
   void propose(const catalog::change& change, change_done done);
   /// See `service::barrier`.
   void barrier(change_done done);
@@ -107,7 +108,7 @@ class replication_driver {
   prng random_;
   catalog_machine machine_;
   std::unique_ptr<replication::replica> replica_;
-  boost::unordered_flat_map<std::uint64_t, waiter> waiters_;  ///< by ticket
+  boost::unordered_flat_map<std::uint64_t, waiter> waiters_;  ///< the waiting callers, by ticket
   std::uint64_t last_ticket_{0};
   std::string undecided_tail_;
   instant tails_due_{};

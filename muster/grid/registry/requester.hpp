@@ -13,9 +13,9 @@ struct requester {
   std::string user{};
   std::string address{};
   bool is_proxied{false};  ///< `address` is that of an HTTP proxy
-  std::string replica{};   ///< the slave that has taken the request, if the sender runs on its machine
+  std::string replica{};   ///< the slave that received the request, if the sender runs on that slave's machine
 
-  /// The IP address alone; empty if it is unknown.
+  /// Returns the sender's IP address without a port, or an empty string if it is unknown.
   [[nodiscard]] std::string host() const {
     return id == session::session_id{} ? address : config::without_port(address);
   }

@@ -21,15 +21,16 @@ struct pending_daemon {
   reason cause{};
 };
 
-/// The replicas and nodes that lack the entry, apart from the revoked machine's own.
+/// Returns the replicas and nodes that have not confirmed storing the revocation `entry`. Those on the revoked machine
+/// itself are left out.
 [[nodiscard]] std::vector<pending_daemon> find_pending(const trust::revocations::value_type& entry,
                                                        const published_state& state,
                                                        const std::vector<problems::replica_view>& replicas,
                                                        const agents::lost_agents& lost,
                                                        const trust::machine_book& machines);
 
-/// The sorted programs whose descriptors the machine has received, as far as this replica knows. A machine that ran a
-/// replica has received all descriptors.
+/// Returns the programs whose descriptors the machine has received, as far as this replica knows, in sorted order. A
+/// machine that ran a replica has received all descriptors.
 [[nodiscard]] std::vector<trust::deployed_program> programs_known_to(const std::string& name,
                                                                      const trust::machine_record& machine,
                                                                      const catalog::state& stored);
@@ -37,7 +38,7 @@ struct pending_daemon {
 /// The result of a revocation, for the operator.
 struct revocation_report {
   std::int64_t until_ms{0};
-  bool is_known{false};  ///< a machine of this name has connected, or has programs
+  bool is_known{false};  ///< a machine of this name has connected, or has programs deployed on it
   bool was_server{false};
   std::vector<trust::deployed_program> programs{};
   std::vector<pending_daemon> pending{};

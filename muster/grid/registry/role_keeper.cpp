@@ -12,7 +12,8 @@
 namespace muster::registry {
 namespace {
 
-/// Fails if the master works, and the slave that would replace it has a failing disk or an invalid certificate.
+/// Checks that the slave `name` is fit to become the master. Fails if it has a failing disk or an invalid certificate,
+/// but only while the current master still works.
 result<void> check_fit_to_succeed(const published_state& state, const std::string& name) {
   const auto* const successor = state.replicas->find(name);
   if (!state.is_writable() || successor == nullptr || name == state.master_name) return {};
@@ -177,7 +178,8 @@ void role_keeper::hand_over(int attempts, done answer) {
       return replica.slave_peer(slave.name) && check_fit_to_succeed(*ports_.publisher.current(), slave.name);
     });
     if (successor == record->slaves.end()) return answer({});
-    // On a master, `force` only overrides pending rejoin commands, which would be lost when this process exits anyway.
+    // Forcing is safe here. On a master, `force` only overrides pending rejoin commands, and those would be lost anyway
+    // when this process exits.
     ports_.driver.promote(successor->name, /*force=*/true, [this, attempts, answer](const auto& outcome) {
       if (outcome) return answer({});
       const bool tries_again = attempts > 1 && ports_.driver.replica().accepts_changes();
@@ -206,7 +208,7 @@ void role_keeper::retire(const std::string& name, done answer) {
     const auto known = *std::ranges::find(replica.known_replicas(), name, &replication::replica_info::name);
     replica.forget_replica(known, ports_.strand.now());
     ports_.publisher.republish();
-    ports_.strand.post([answer] { answer({}); });  // the end of this turn stores the change
+    ports_.strand.post([answer] { answer({}); });  // answer after this turn has stored the change
   });
 }
 

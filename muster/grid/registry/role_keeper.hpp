@@ -33,8 +33,9 @@ class role_keeper {
   /// See `replica::handle_listening`. Call it when the client endpoints are bound, and before their first request.
   void handle_listening();
 
-  /// See `replica::handle_promotion`. Also fails during a rollout, while a replica is too old, and without `force` if a
-  /// node has seen changes that this replica lacks.
+  /// Makes the replica `name` the master; see `replica::handle_promotion`. In addition, it fails:
+  /// - if a replica is too old for an online promotion, or too old to take over a running rollout;
+  /// - without `force`, if a node has seen changes that this replica lacks.
   void promote(const std::string& name, bool force, change_done answer);
   /// See `replica::handle_bootstrap`.
   void bootstrap(bool force, change_done answer);
@@ -47,10 +48,12 @@ class role_keeper {
   /// Makes the master and its slaves forget a missing slave. Fails with `not_found`, or with `conflict` while the slave
   /// is connected.
   void retire(const std::string& name, done answer);
-  /// How old this replica's copy may be: zero on a master, and `duration::max()` if it has not reached a master yet.
+  /// Returns how stale this replica's data may be: the time since its last contact with a master. That is zero on a
+  /// master, and `duration::max()` if there has been no contact yet.
   [[nodiscard]] duration staleness() const;
 
-  /// Call it in each turn of the strand.
+  /// Records contacts with the master, resumes a delayed promotion, and handles the reports of the master and the
+  /// nodes. Call it in each turn of the strand.
   void turn(instant now);
   [[nodiscard]] instant next_deadline() const noexcept { return held_promotion_ ? nodes_arrive_at_ : instant_never; }
 
@@ -60,22 +63,24 @@ class role_keeper {
   [[nodiscard]] bool would_replace_master(const std::string& successor) const;
   [[nodiscard]] result<void> check_against_nodes() const;
   [[nodiscard]] result<void> check_against_old_nodes() const;
-  /// Tells the core if a node has seen a later term than this master's.
+  /// Notifies the replication core if a node has seen a later term than this master's.
   void listen_to_nodes(instant now);
   void forget_with_master(instant now);
-  /// Delays `answer` until the end of the turn has published the new roles, so that the caller sees them.
+  /// Wraps `answer` so that it runs after the current turn. The new roles are published by then, so the caller sees
+  /// them.
   [[nodiscard]] change_done after_turn(change_done answer) const;
 
   const ports ports_;
   const duration arrival_timeout_;
-  /// Until this time, a node may think that its session from before a power cut is open. The clock starts at the boot.
+  /// Until this time, a node may not have noticed that this machine lost power and rebooted, so it may not reconnect
+  /// yet. The monotonic clock starts at boot.
   const instant old_sessions_end_;
   decltype(deployment::grid_state::missing_changes) heard_from_nodes_;
   instant nodes_arrive_at_{instant_never};
   std::function<void()> held_promotion_;
-  /// The last contact with a master, which may have been this replica.
+  /// When this replica last heard from a master, or was the master itself.
   std::atomic<instant> last_contact_{instant::min()};
-  /// The slaves in the latest announcement of the master of `listing_term_`.
+  /// The slaves that the master listed in its latest announcement, which was made in `listing_term_`.
   std::set<std::string> listed_slaves_;
   replication::term listing_term_;
   std::shared_ptr<const replica_list> last_replicas_;

@@ -29,7 +29,8 @@ void rollout_driver::advance() {
   if (core_.outcome() && owner_.rollouts().remove(*this)) return finish(*core_.outcome());
   if (announced_wait_ != core_.wait_reason()) announce_wait();
   if (!wanted) return;
-  // Each effect and each outcome gets a task of its own, because this call may come at the end of the strand's turn.
+  // Post each effect and each outcome as a separate task. This function may run at the end of the strand's turn, and
+  // work started directly from there would not cause another turn.
   const done then = [self, owner = owner_.shared_from_this(), wanted](const admin_result<void>& outcome) {
     self->strand_.post([self, owner, wanted, outcome] { self->conclude(*wanted, outcome); });
   };
@@ -78,7 +79,7 @@ void rollout_driver::perform(const rollout::effect& wanted, const done& then) {
 void rollout_driver::store(const rollout::effect& wanted, const done& then) {
   const auto logged = std::make_shared<rollout::record>(*wanted.progress);
   logged->term = term_.number;
-  if (wanted.what == rollout::action::store_record) {  // it changes no application, so it needs no update lock
+  if (wanted.what == rollout::action::store_record) {  // this changes no application, so it needs no update lock
     return owner_.propose(caller_, catalog::record_rollout{logged}, [then](const result<replication::serial>& outcome) {
       then(outcome ? admin_result<void>{} : refuse(outcome.error()));
     });

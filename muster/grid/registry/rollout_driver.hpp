@@ -18,9 +18,10 @@ class rollout_driver : public std::enable_shared_from_this<rollout_driver> {
   /// `update` gives the target and the strategy of an update, and is empty for a restart.
   rollout_driver(administration& owner, requester caller, rollout::record progress, catalog::rollout update);
 
-  /// Call `advance` after each input.
+  /// The rollout's state machine. Call `advance` after passing it any input.
   [[nodiscard]] rollout::machine& core() noexcept { return core_; }
-  /// `answer` is called when the rollout has ended, or this master has stopped driving it.
+  /// Adds an operator's request to this rollout. `answer` is called when the rollout has ended, or when this master has
+  /// stopped running it.
   void join(const requester& caller, rollout::goal wanted, const done& answer);
   /// Carries out the core's next effect. Abandons the rollout if its master or its application has been replaced.
   void advance();
@@ -36,14 +37,17 @@ class rollout_driver : public std::enable_shared_from_this<rollout_driver> {
   void conclude(const rollout::effect& performed, const admin_result<void>& outcome);
   void finish(rollout::ending answers);
   [[nodiscard]] result<void> check_still_in_charge(const published_state& state) const;
-  /// Null for a restart, and if another change has replaced the application.
+  /// Returns the application that this rollout updates. Returns null for a rolling restart, or if another change has
+  /// replaced the application.
   [[nodiscard]] const catalog::application* application_in(const published_state& state) const;
 
   administration& owner_;
   service& replica_{owner_.ports_.service};
   executor& strand_{replica_.sessions().strand()};
   const replication::term term_{replica_.current()->term};
-  requester caller_;  ///< unlike the record's user, it changes when another operator undoes the rollout
+  /// The operator in whose name the steps run; unlike the record's user, it changes when another operator undoes the
+  /// rollout.
+  requester caller_;
   const catalog::rollout update_;
   const rollout_view view_;
   rollout::machine core_;

@@ -36,7 +36,8 @@ rollout::record record_for(const update_policy& policy, catalog::rollout_kind ki
           .stable_time = policy.stable_time};
 }
 
-/// Refuses what a plain sync would refuse, and an update that would have to stop the last instance of a service.
+/// Plans the steps of a rolling update. Refuses any update that would also be refused without a rollout, and an update
+/// that would have to stop the last instance of a service.
 result<rollout::record> plan_update(const administration& owner, const service& replica,
                                     const rollout_keeper::shared_descriptor& target, const update_policy& policy) {
   const auto state = replica.current();
@@ -81,7 +82,8 @@ void rollout_keeper::update(const requester& caller, const shared_descriptor& ta
     const auto& name = target->name;
     const auto* application = state->view.state.find_application(name);
     const auto driver = driver_for(name);
-    if (driver && driver->core().is_ending()) {  // the caller may already see that rollout as ended
+    // Wait and retry, because the caller may already have seen the previous rollout as finished.
+    if (driver && driver->core().is_ending()) {
       const auto retry = [=, this](const auto&) { update(caller, target, policy, answer); };
       return driver->join(caller, rollout::goal::complete, retry);
     }
@@ -108,7 +110,8 @@ void rollout_keeper::restart(const requester& caller, const std::vector<std::str
     const rollout_view grid{owner_, /*target=*/nullptr};
     const auto plan = [&] { return rollout::plan(record_for(policy, catalog::rollout_kind::restart), servers, grid); };
     auto planned = replica_.check_all_run(catalog::release_with::rollout_log).and_then(plan);
-    // This rejection needs a record. Without one, the command would conclude that it must drive the restart itself.
+    // Store a rejected restart as a failed rollout. If the command-line client found no rollout record, it would
+    // conclude that it must restart the servers itself.
     const auto found = planned ? rollout::predict_obstacle(*planned, /*changes=*/{}, grid) : std::nullopt;
     if (found) planned->failure = to_string(*found);
     begin(caller, std::move(planned), /*update=*/{}, answer);

@@ -16,9 +16,11 @@ namespace muster::registry {
 class administration;
 class rollout_driver;
 
-/// The part of an `administration` that owns the master's rollouts. It gives a `rollout_driver` to each new one, and to
-/// each that a former master has left running. Any thread may call the commands; the rest belongs to the
-/// strand. A `policy` has a `rolling_delay`, and an answer comes when the rollout has ended.
+/// Owns the master's rollouts, as a part of `administration`. It creates a `rollout_driver` for each new rollout, and
+/// for each rollout that a former master has left running.
+///
+/// Any thread may call the operators' commands; call the other functions only on the strand. A command answers when the
+/// rollout has ended. Its `policy` must have a `rolling_delay`.
 class rollout_keeper {
  public:
   using done = admin_answer<void>;
@@ -35,12 +37,14 @@ class rollout_keeper {
   void resume(const requester& caller, const std::string& name, rollout::goal wanted, const done& answer);
   /// From now on, this replica continues the running rollouts whenever it becomes the master.
   void take_over();
-  /// Leaves the running rollouts to the next master. Call it before this process stops any server, or they would fail.
+  /// Leaves the running rollouts to the next master. Call it before this process stops any server, because a stopped
+  /// server would make its rollout fail.
   void leave();
 
-  // Call these three on the strand. They ignore the rollout that is `asking`, which may be null.
-  // Whether another rollout blocks the application. Only one rollout at a time may stop its servers: a restart blocks
-  // it while replacing one of them, and an update blocks it from start to end.
+  // Call the next three functions on the strand. They ignore the rollout `asking`, which may be null.
+  //
+  // Whether another rollout blocks the application. Only one rollout at a time may stop an application's servers. A
+  // restart blocks the application while it replaces one of these servers, and an update blocks it from start to end.
   [[nodiscard]] bool is_busy(const rollout_driver* asking, const std::string& application) const;
   [[nodiscard]] std::vector<rollout::disruption> disruptions_except(const rollout_driver* asking) const;
   /// See `machine::server_bound_for`.
@@ -50,10 +54,11 @@ class rollout_keeper {
   friend class rollout_driver;
   using shared_driver = std::shared_ptr<rollout_driver>;
 
-  /// Runs `work` on the strand, unless this replica takes no changes.
+  /// Runs `work` on the strand. If this replica accepts no changes, calls `answer` with an error instead.
   void post_change(const done& answer, std::function<void()> work);
   void begin(const requester& caller, result<rollout::record> planned, catalog::rollout update, const done& answer);
-  /// For a `resume` or an `undo` that comes after a new master has ended the rollout by itself.
+  /// Handles a `resume` or an `undo` that finds no unfinished rollout, for example because a new master has already
+  /// finished it.
   void resume_ended(const requester& caller, const std::string& name, rollout::goal wanted, const done& answer);
   /// Marks the record as running, and sets its user and term. It gets an id only if all replicas can store records.
   void sign(rollout::record& record, const requester& caller) const;
@@ -66,7 +71,7 @@ class rollout_keeper {
   void close();
 
   [[nodiscard]] shared_driver add(const requester& caller, rollout::record record, catalog::rollout update);
-  /// Returns false if the driver was already removed.
+  /// Removes the driver of a rollout that has ended. Returns false if it was already removed.
   bool remove(const rollout_driver& ended);
   void announce();
   [[nodiscard]] bool drives(const std::string& id) const;
@@ -76,7 +81,8 @@ class rollout_keeper {
   administration& owner_;
   service& replica_;
   std::vector<shared_driver> drivers_;
-  instant next_takeover_{instant::min()};  ///< limits the rate of retries on a master whose changes fail
+  /// The earliest time to adopt rollouts again; this limits the retries of a master whose changes fail.
+  instant next_takeover_{instant::min()};
   bool is_closed_{false};
 };
 

@@ -31,7 +31,8 @@ rollout::scope rollout_view::changes() const {
     if (!previous_.contains(id)) out.added.insert(id);
   }
   for (const auto& [id, entry] : previous_) {
-    // In a database of an early release, another application may own the id.
+    // Check that the server belongs to this application: in a database of an early release, another application may own
+    // the id.
     if (!target_.contains(id) && server(id).application == entry.application) out.removed.push_back(id);
   }
   return out;

@@ -23,10 +23,11 @@ void roster_keeper::follow(const std::vector<agents::presence_change>& changes, 
   for (const auto& change : changes) roster_.handle(change, now_ms);
   if (std::exchange(replicas_, state.replicas) != state.replicas) {
     for (const auto& replica : replicas_->replicas) {
-      // Only a server agent's own replica tracks it. Ignore that entry, because no other replica would ever clear it.
-      auto word = replica.roster;
-      word.lost.erase(replica.published.name);
-      roster_.handle_peer(word, now_ms);
+      // Ignore a replica's report that its own agent is lost. Only that replica tracks the agent, so no other replica
+      // would ever clear the entry.
+      auto reported = replica.roster;
+      reported.lost.erase(replica.published.name);
+      roster_.handle_peer(reported, now_ms);
       for (const auto& agent : replica.roster.forgotten) hub_.forget(agent);
     }
   }

@@ -14,16 +14,17 @@
 
 namespace muster::registry {
 
-/// Drives the `agents::roster`: passes it what this replica and the others know, and saves it. It belongs to the
-/// replica's strand.
+/// Maintains the list of known agents (`agents::roster`): updates it from the reports of this replica and the other
+/// replicas, and saves it. Use it only on the replica's strand.
 class roster_keeper {
  public:
   roster_keeper(const config::service_settings& settings, kept_file file, std::function<std::int64_t()> wall_clock_ms,
                 agents::hub& hub, event_log& log);
 
-  /// Call it in each turn.
+  /// Updates the roster from `changes` and from the other replicas' reports. Call it in each turn.
   void follow(const std::vector<agents::presence_change>& changes, const published_state& state, instant now);
-  /// Fails with `not_found` unless an active replica reports the agent as missing.
+  /// Removes a missing agent from the roster. Fails with `not_found` unless an active replica reports the agent as
+  /// missing.
   [[nodiscard]] result<void> forget(const std::string& agent);
   /// Writes the roster to disk. `follow` calls it once a second while the roster changes, and otherwise once a minute.
   void save();

@@ -163,7 +163,8 @@ void reinstate(service& replica, const std::string& server, duration delay, cons
       is_withdrawn&& delay > duration{} ? if_still_withdrawn() : then();
     });
   };
-  // `prove` ends a withdrawal only after its delay. A node before 0.7.0 cannot shorten that delay, so keep retrying.
+  // `prove` returns the server to service discovery only after the withdrawal's delay has passed. A node before 0.7.0
+  // cannot shorten that delay, so keep retrying.
   const auto retry_later = [=, &replica] {
     constexpr duration pause = std::chrono::seconds{1};
     withdraw(replica, server, pause, [=, &replica] { reinstate(replica, server, delay - pause, then); });
@@ -173,7 +174,7 @@ void reinstate(service& replica, const std::string& server, duration delay, cons
 
 void prove(service& replica, const std::string& server, duration stable_time, const admin_answer<void>& answer) {
   const auto conclude = [=, &replica](const deployment::request_outcome& outcome) {
-    if (!outcome && outcome.error().cause.code != errc::conflict) {  // `conflict`: it is active already
+    if (!outcome && outcome.error().cause.code != errc::conflict) {  // `conflict`: the server is already active
       const auto message = explain_failure(*replica.current(), server, outcome.error().cause);
       return fail_with_last_lines(replica, server, message, answer);
     }

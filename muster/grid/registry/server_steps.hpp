@@ -7,17 +7,18 @@
 #include "muster/grid/registry/admin_result.hpp"
 #include "muster/grid/registry/service.hpp"
 
-/// The per-server steps of restarts, rollouts and updates that wait. Any thread may call these functions. Their
-/// callbacks run in a task of their own on the replica's strand.
+/// The per-server steps of restarts, rollouts and updates that wait for healthy servers. Any thread may call these
+/// functions. Their callbacks run in a separate task on the replica's strand.
 namespace muster::registry {
 
-/// Whether the server runs or has a problem. A failing server counts, so that the next update must show it to be fixed.
+/// Whether the server is running or has a problem. A failing server is included so that the next update has to verify
+/// that it works again.
 [[nodiscard]] bool runs_or_fails(const published_state& state, const std::string& server);
 /// Whether the server is active on a node that is up, and passes its check.
 [[nodiscard]] bool serves(const published_state& state, const std::string& server);
 /// Whether the server is in a replica group, or is an instance of a deployed service.
 [[nodiscard]] bool is_member(const published_state& state, const std::string& server);
-/// Empty unless the server is an instance of a deployed service.
+/// Returns the server's `Muster.Service.Name`, which is empty unless the server is an instance of a deployed service.
 [[nodiscard]] std::string_view service_name_of(const descriptor::server_entry& server);
 /// Whether a deployed server must be active after an update. With `is_wanted`, this includes on-demand servers.
 [[nodiscard]] bool should_run(const published_state& state, const std::string& server, bool was_running,
@@ -34,7 +35,8 @@ void check_next_start(service& replica, const descriptor::server_entry& next, co
 /// Takes the server out of service discovery; see `node_protocol::withdraw_server`. Does nothing if `is_member` is
 /// false, or if the node is down or too old.
 void withdraw(service& replica, const std::string& server, duration delay, const std::function<void()>& then);
-/// Ends the withdrawal of a server that still serves. `delay` is that of `withdraw`.
+/// Returns a withdrawn server to service discovery, if it is still healthy. `delay` is the value that was passed to
+/// `withdraw`.
 void reinstate(service& replica, const std::string& server, duration delay, const std::function<void()>& then);
 /// Starts the server and waits until it is healthy; see `node_protocol::prove_server`. A node of release 0.1.0 only
 /// starts the server. The server must then stay healthy for `stable_time`. An error names the server, and includes the

@@ -310,7 +310,7 @@ void service::publish_batch() {
 void service::handle_event(const replication::event& core_event) {
   if (ends_process(core_event.kind)) listener_.on_exit_required(core_event.message);
   if (core_event.kind == replication::event_kind::took_over) audit_.add({{}, "take_over", name_, core_event.message});
-  // The names of the registry's own objects depend on the role.
+  // Republish the endpoints, because the identities of the registry's own objects depend on the role.
   if (core_event.kind == replication::event_kind::became_slave) publisher_.set_endpoints(publisher_.own_endpoints());
   publisher_.republish();
 }
@@ -404,7 +404,8 @@ void service::set_condition(node_protocol::daemon_condition condition) {
     auto endpoints = publisher_.own_endpoints();
     const auto before = std::exchange(endpoints.condition, condition);
     if (before != condition) announce(endpoints);
-    // Switch over now. Otherwise the master would keep its role until a write fails, but load balancers send it none.
+    // If the disk has begun to fail, switch over now. Otherwise the master would keep its role until a write fails,
+    // which might never happen, because load balancers stop sending it writes.
     if (condition.has_failing_disk() && !before.has_failing_disk()) {
       roles_.hand_over(/*attempts=*/1, [](const auto&) {});
     }
@@ -450,7 +451,8 @@ void service::retire_agent(const std::string& name, std::function<void(const res
       return done(
           fail(errc::conflict, "server '{}' is deployed on node '{}'; move or remove it first", server.id(), name));
     }
-    strand_.post([done, outcome = agents_.roster().forget(name)] { done(outcome); });  // after this turn has published
+    // Answer after this turn has published the change.
+    strand_.post([done, outcome = agents_.roster().forget(name)] { done(outcome); });
   });
 }
 

@@ -39,7 +39,7 @@ struct service_options {
   int replica_trace{0};                    ///< selects which messages between replicas are logged (see `trace_of`)
   std::size_t observer_queue_max{50'000};  ///< limits each observer's queue (see `observation::feed`)
   config::service_settings services{};
-  std::vector<std::string> arbiter_endpoints{};  ///< URLs, which no agent's check may call
+  std::vector<std::string> arbiter_endpoints{};  ///< the arbiter's URLs; agents' health checks must not call them
   bool accepts_deployments{true};
 };
 
@@ -54,10 +54,11 @@ class listener {
 
   /// The replica has a database and has completed its start, so the process may open the client endpoints. Called once.
   virtual void on_serving() = 0;
-  /// `replication::replica::awaits_founding` has changed. While it is true, other replicas must find this one.
+  /// Called when the replica starts or stops waiting for the grid to be bootstrapped (`replica::awaits_founding`).
+  /// While it waits, the other replicas must be able to reach it.
   virtual void on_awaits_founding(bool /*awaits*/) {}
-  /// The process must end. If the replica was asked to shut down, `reason` is empty. Otherwise the replica cannot serve
-  /// correctly any more, and `reason` says why and what to do.
+  /// The process must exit. If the replica was asked to shut down, `reason` is empty. Otherwise the replica cannot
+  /// serve correctly any more, and `reason` says why and what to do.
   virtual void on_exit_required(std::string reason) = 0;
 };
 
@@ -75,10 +76,11 @@ class service {
     event_log& log;
     metrics::registry_metrics& metrics;
     registry::listener& listener;
-    audit_sink audit{};                                             ///< empty: no audit trail
-    std::function<std::int64_t()> wall_clock_ms{[] { return 0; }};  ///< stamps problems and health
+    audit_sink audit{};  ///< empty: no audit trail
+    /// For the timestamps of problems and health changes.
+    std::function<std::int64_t()> wall_clock_ms{[] { return 0; }};
     registry::prober* prober{nullptr};
-    /// Called on the strand when `published_state::services` has changed, or is there for the first time.
+    /// Called on the strand when `published_state::services` has changed, or first becomes available.
     std::function<void()> on_services_changed{[] {}};
     arbiter::port* arbiter{nullptr};  ///< destroy it after the strand has stopped, and before the service
     kept_file roster{};
@@ -111,12 +113,12 @@ class service {
   /// Errors: those of `catalog::apply`, `not_master` (names the master), `unavailable`, `limit_exceeded`,
   /// `storage_full`, `outcome_unknown`, and `incompatible` if a known replica would not understand the change.
   void propose(catalog::change change, change_done done);
-  /// Succeeds once every change proposed before this call is either acknowledged or refused, and this replica has
-  /// proved to be the master since. Only then may a caller be told what an earlier `current()` has shown, such as
-  /// "there is nothing to remove". Fails like `propose`.
+  /// Confirms that the state which was read before this call was not stale. Succeeds once every earlier proposal is
+  /// acknowledged or refused, and this replica has since verified that it is still the master. Wait for it before
+  /// giving an answer that is based on `current()`, such as "there is nothing to remove". Fails like `propose`.
   void barrier(change_done done);
 
-  /// See `waker::wake`.
+  /// Starts one server of an idle on-demand service; see `waker::wake`.
   void start_service(services::wake_request wanted) { waker_.wake(std::move(wanted)); }
 
   [[nodiscard]] session_registry& sessions() noexcept { return sessions_; }
@@ -155,8 +157,8 @@ class service {
   /// because that registration is newer.
   void repeat_from_icegrid(catalog::change change, std::string adapter, change_done done);
   void set_cluster(std::shared_ptr<const services::cluster_state> cluster);
-  /// Passes `publisher::all_replicas` and the status of the same moment to `done`. A stalled replica lists only
-  /// itself.
+  /// Passes the list of all replicas (`publisher::all_replicas`) and the replication status, taken at the same moment,
+  /// to `done`. A stalled replica lists only itself.
   void list_replicas(std::function<void(const std::vector<problems::replica_view>&, const replication::status&)> done);
   /// See `publisher::show_stall`.
   void show_stall(std::shared_ptr<const published_state> seen, const std::string& successor) {
@@ -168,12 +170,12 @@ class service {
   /// Shuts down the named replica. Fails with `not_found` unless it is this replica or an active slave.
   void shut_down_replica(const requester& caller, const std::string& name, std::function<void(result<void>)> done);
 
-  // The transport calls these, from any thread.
+  // The transport calls the following functions, from any thread.
   void handle_message(replication::peer_id from, replication::message message);
   void handle_peer_gone(replication::peer_id peer);
   /// Ends a search for other replicas (`transport::discover`): each one has answered or is unreachable.
   void handle_discovery_complete(std::uint64_t round);
-  /// See the functions of `replication::replica`.
+  /// These two functions forward to the functions of the same names in `replication::replica`.
   void handle_locators(std::vector<std::string> addresses, std::uint64_t round);
   void handle_contact(replication::contact outcome, std::uint64_t round);
   /// Forgets a known replica, because a replica of another database has answered at its address.
@@ -184,7 +186,7 @@ class service {
   void handle_shut_down(replication::peer_id from);
 
  private:
-  /// It is `serving` once `listener::on_serving` has been called.
+  /// The progress of the start-up. The stage is `serving` once `listener::on_serving` has been called.
   enum class stage : std::uint8_t { starting_empty, starting_with_database, serving };
 
   service(const service_options& options, const ports& dependencies, std::uint64_t seed);

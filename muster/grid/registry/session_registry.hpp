@@ -36,13 +36,14 @@ class session_registry {
     std::function<void()> on_timeout{};
   };
 
-  /// Fails with `limit_exceeded` if this replica has too many sessions. `answer` always runs before `on_ended`.
+  /// Creates a session. Fails with `limit_exceeded` if this replica has too many sessions. `answer` always runs before
+  /// `on_ended`.
   void create(request new_request, create_done answer);
   /// Restarts the session's timeout. Fails with `not_found` if the session has ended.
   void keep_alive(session::session_id id, done answer);
   /// Like `keep_alive`, for several sessions and without an answer.
   void renew(std::vector<session::session_id> ids);
-  /// Fails with `not_found` if the session has already ended.
+  /// Ends a session. Fails with `not_found` if the session has already ended.
   void destroy(session::session_id id, done answer);
 
   void acquire_lock(session::session_id id, lock_done answer);

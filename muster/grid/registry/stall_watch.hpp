@@ -15,7 +15,7 @@ class stall_watch {
   /// `arbiter` may be null. `replica` must outlive the arbiter, whose callbacks use it.
   stall_watch(service& replica, arbiter::port* arbiter) : replica_{replica}, arbiter_{arbiter} {}
 
-  /// Call it about once a second.
+  /// Checks whether the strand hangs. Call it about once a second.
   void look(instant now);
 
  private:

@@ -8,7 +8,7 @@
 
 namespace muster::registry {
 
-/// Callers that wait for a condition of the replica's state, for a limited time. It belongs to the strand.
+/// Holds callbacks until a condition on the replica's state is met, or a deadline passes. Use it only on the strand.
 class state_waiters {
  public:
   using condition = std::function<bool()>;

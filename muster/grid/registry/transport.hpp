@@ -47,7 +47,8 @@ class diverged_tail_files {
   virtual ~diverged_tail_files() = default;
 
   [[nodiscard]] virtual result<std::string> save(const replication::save_tail& tail) = 0;
-  /// The paths of the tails with `save_tail::needs_decision` that no operator has applied or discarded yet.
+  /// Returns the paths of the saved tails that an operator still has to apply or discard (see
+  /// `save_tail::needs_decision`).
   [[nodiscard]] virtual result<std::vector<std::string>> find_undecided() = 0;
   /// Saves all data before a replica rejoins, and returns the directory.
   [[nodiscard]] virtual result<std::string> save_database(const backup& data) = 0;

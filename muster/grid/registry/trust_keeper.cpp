@@ -43,11 +43,13 @@ result<void> trust_keeper::revoke_here(const requester& caller, const std::strin
                 "this grid has no roles, so it cannot identify or revoke a machine by its certificate; see `muster "
                 "agent --tls`, or Muster.Tls.RequireRoles");
   }
-  // The CA's clock may be ahead of this one.
+  // Also revoke the newest certificate that the machine has presented. Its issue time may be in the future, because the
+  // CA's clock may be ahead of this machine's.
   const auto newest_ms = machines().get(name).newest_certificate_ms;
   const auto now_ms = ports_.wall_clock_ms();
   const trust::revocations::value_type entry{name, until_ms.value_or(std::max(now_ms, newest_ms))};
-  // Check the last known master: if a slave has no master, it may only be partitioned from it.
+  // Refuse to revoke the master. Compare with the last known master, because a slave without a master may merely be
+  // partitioned from it.
   if (name == ports_.publisher.current()->last_master_name && entry.second >= newest_ms) {
     return fail(errc::conflict, "'{}' is the master; first promote another replica with `muster replicas promote`",
                 name);
@@ -107,7 +109,8 @@ void trust_keeper::turn(instant now) {
   const auto state = ports_.publisher.current();
   if (std::exchange(replicas_, state->replicas) != state->replicas) {
     for (const auto& replica : replicas_->replicas) {
-      // The master may have relayed this entry. So trust a revoked name only once it has shown a new certificate here.
+      // The master may have relayed this replica's entry, so its certificate is unknown. If the replica's name is
+      // revoked, accept its revocations only after it has presented a new certificate to this replica.
       const auto& name = replica.published.name;
       take({name, /*is_server=*/true, machines().get(name).newest_certificate_ms}, replica.revoked);
     }

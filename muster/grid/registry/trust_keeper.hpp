@@ -20,15 +20,16 @@ struct trust_ports {
   kept_file machines{};
   kept_file revocations{};
   trust::revocations of_own_node{};  ///< the revocations that the node in this process has stored
-  /// Closes and refuses the connections with these certificates. It is set only where the grid has roles.
+  /// Closes and refuses the connections that use revoked certificates. It is set only if the grid's certificates have
+  /// roles.
   std::function<void(const trust::revocations&)> enforce{};
-  /// Whether the other servers refuse this replica's own certificate as revoked. Any thread may call it.
+  /// Whether the other replicas reject this replica's own certificate as revoked. Any thread may call it.
   std::function<bool()> is_refused{[] { return false; }};
 };
 
 /// Manages a replica's certificate revocations. It accepts them from an operator and from server machines that are not
-/// revoked. It enforces and stores them, and only then tells other replicas and its nodes. It belongs to the replica's
-/// strand, but any thread may call `revoke` and `handle_replica`.
+/// revoked. It enforces and stores them, and only then passes them to the other replicas and its nodes. Use it only on
+/// the replica's strand, except that any thread may call `revoke` and `handle_replica`.
 class trust_keeper {
  public:
   struct ports {
@@ -44,15 +45,18 @@ class trust_keeper {
 
   trust_keeper(const trust_ports& outside, ports dependencies);
 
-  /// Revokes the certificates that were made for `name` until now, or until `until_ms`. Answers once all replicas and
-  /// nodes that are connected have stored that, or after some seconds. Fails with `conflict` for the master.
+  /// Revokes the certificates that were issued for `name` up to `until_ms`, or up to now by default. Answers once all
+  /// connected replicas and nodes have stored the revocation, or after a few seconds. Fails with `conflict` if `name`
+  /// is the master.
   void revoke(const requester& caller, const std::string& name, std::optional<std::int64_t> until_ms,
               revocation_done done);
-  /// Another replica has introduced itself on a connection whose certificate has been checked.
+  /// Records another replica's machine, and merges its revocations. Call it when that replica has introduced itself on
+  /// a connection with a verified certificate.
   void handle_replica(const trust::peer& origin, const replication::self_description& sender);
   void handle_node(const deployment::node_news& news);
 
-  /// Call it in each turn, and at `next_deadline`.
+  /// Merges the other replicas' revocations, retries a failed save, and answers waiting callers. Call it in each turn,
+  /// and at `next_deadline`.
   void turn(instant now);
   /// Answers the waiting callers, and saves what is not saved yet.
   void close();

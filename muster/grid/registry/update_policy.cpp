@@ -10,7 +10,8 @@ namespace muster::registry {
 std::optional<catalog::update_strategy> update_policy::strategy_to_store(
     const catalog::application* stored, const IceGrid::ApplicationDescriptor& target) const {
   auto wanted = strategy;
-  // Infer no strategy for `muster run`. It passes one explicitly, because it also uses a rollout just to scale.
+  // Derive the strategy from a rolling update's options, except for the applications of `muster run`. That command
+  // passes its strategy explicitly, because it also uses a rollout merely to scale.
   if (!wanted && rolling_delay && rollout_kind == catalog::rollout_kind::update && !descriptor::has_copies(target)) {
     wanted = {.delay = *rolling_delay, .stable_time = stable_time};
   }
@@ -28,7 +29,8 @@ result<void> update_policy::check_tag(const std::string& name, const catalog::ap
 }
 
 std::string tag_of(const catalog::application* stored) {
-  // The time tells apart two histories that have reached the same revision, as after a restore.
+  // The tag includes the update time, because two different descriptors can have the same revision, for example after a
+  // restore.
   return stored != nullptr ? fmt::format("{}-{}", stored->info->revision, stored->info->updateTime) : "none";
 }
 

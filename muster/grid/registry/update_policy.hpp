@@ -13,28 +13,30 @@ namespace muster::registry {
 
 /// Whether a change of an application stops servers.
 enum class restarts : std::uint8_t {
-  allowed,  ///< restarts even a server of which only properties change
-  avoided,  ///< a server of which only properties change keeps running, and gets the new values
+  allowed,  ///< a server restarts even if only its properties change
+  avoided,  ///< if only a server's properties change, it keeps running and gets the new values
   refused,  ///< like `avoided`, but a change that would stop a server is refused (restart_check.hpp)
 };
 
 struct update_policy {
   registry::restarts restarts{restarts::allowed};
-  /// The change fails unless each connected node confirms that all of the application's servers match the descriptor.
-  /// With `restarts::allowed`, that includes the properties with which their processes were started.
+  /// If true, the change fails unless each connected node confirms that all of the application's servers match the
+  /// descriptor. With `restarts::allowed`, that includes the properties with which their processes were started.
   bool is_reviewed{false};
-  /// An addition or a sync fails unless the affected servers that should run become active and pass their checks.
+  /// If true, adding or syncing an application fails unless the affected servers that should run become active and pass
+  /// their checks.
   bool waits{false};
-  /// If set, a sync is a rollout with this delay.
+  /// If set, a sync runs as a rolling update. Each server is out of service discovery for this long before it stops.
   std::optional<duration> rolling_delay{};
-  /// A sync fails while this master drives a rollout of the application. Otherwise it ends that rollout.
+  /// If true, a sync fails while this master runs a rollout of the application. If false, the sync ends that rollout.
   bool spares_rollout{false};
-  /// With `waits`: how long each server must keep passing.
+  /// With `waits`: how long each server must keep passing its health check.
   duration stable_time{};
   /// With `waits`: the servers of a node that is down are skipped. A rollout may then also restart the last available
   /// instance of a service.
   bool allows_down_nodes{false};
-  /// If set, the change fails unless the application still has this `tag_of`. It needs `is_reviewed`.
+  /// If set, the change fails unless the application's version tag (`tag_of`) still has this value. Requires
+  /// `is_reviewed`.
   std::optional<std::string> expected_tag{};
   /// The nodes keep the data of the servers that the change removes.
   bool keeps_data{false};
@@ -47,7 +49,8 @@ struct update_policy {
   /// The strategy that a deployment of `target` records, if any. `stored` is null for a new application.
   [[nodiscard]] std::optional<catalog::update_strategy> strategy_to_store(
       const catalog::application* stored, const IceGrid::ApplicationDescriptor& target) const;
-  /// Fails with `conflict` unless the application is as expected. `stored` is null if there is none.
+  /// Fails with `conflict` if `expected_tag` is set and differs from the application's tag. `stored` is null if the
+  /// application does not exist.
   [[nodiscard]] result<void> check_tag(const std::string& name, const catalog::application* stored) const;
 };
 

@@ -7,7 +7,8 @@
 namespace muster::registry {
 namespace {
 
-// A program that exits immediately must not be started in a tight loop.
+// The minimum times between two starts of a server, so that a program that exits immediately is not started in a tight
+// loop.
 constexpr duration restart_pause = std::chrono::milliseconds{100};
 constexpr duration restart_pause_after_failure = std::chrono::seconds{1};
 
@@ -23,7 +24,7 @@ void waker::start_one(const services::wake_request& wanted) {
   const auto now = strand_.now();
   std::erase_if(asked_at_, [&](const auto& entry) { return entry.second < now - restart_pause_after_failure; });
 
-  // A server without a fault comes first, and then the one whose failure is oldest.
+  // Prefer a server without a fault, and otherwise the server whose last failure is oldest.
   const auto rank_of = [](const deployment::reported_server& server) {
     const auto& condition = server.status.condition;
     return std::pair{condition.fault != node_protocol::server_fault::none ? condition.last_failure.time_ms : 0,

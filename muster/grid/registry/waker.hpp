@@ -17,7 +17,8 @@ class waker {
   waker(executor& strand, const publisher& published, node_registry& nodes, event_log& log)
       : strand_{strand}, published_{published}, nodes_{nodes}, log_{log} {}
 
-  /// Any thread may call it. It has no answer: a caller watches the view, and repeats the request while it waits.
+  /// Requests the start of a server. There is no reply: the caller watches the service view, and repeats the request
+  /// while it waits. Any thread may call it.
   void wake(services::wake_request wanted);
 
  private:

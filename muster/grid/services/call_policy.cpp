@@ -7,7 +7,8 @@
 namespace muster::services {
 namespace {
 
-/// Cloud metadata services hand out credentials at link-local addresses. One cloud uses the last network for IPv6.
+/// Whether the address is link-local. Cloud metadata services hand out credentials at such addresses. AWS uses
+/// fd00:ec2::/32 for this purpose in IPv6, so that network is included.
 bool is_link_local(const config::ip_address& address) {
   static const std::array networks{config::parse_ip_network("169.254.0.0/16").value(),
                                    config::parse_ip_network("fe80::/10").value(),
@@ -15,7 +16,8 @@ bool is_link_local(const config::ip_address& address) {
   return is_in_any(networks, address);
 }
 
-/// Two clouds have their metadata services inside 100.64.0.0/10, which an operator may allow as a whole.
+/// Rejects the metadata addresses of two cloud providers. These addresses lie inside 100.64.0.0/10, a network that an
+/// operator may allow as a whole.
 result<void> check_not_metadata(const config::ip_address& address) {
   static const std::array addresses{config::parse_ip_address("100.100.100.200").value(),
                                     config::parse_ip_address("100.96.0.96").value()};
@@ -23,8 +25,9 @@ result<void> check_not_metadata(const config::ip_address& address) {
   return fail(errc::permission_denied, "a check may not call {}, where a cloud serves metadata", to_text(address));
 }
 
-/// A machine has many addresses and names, so the arbiter's port matches at any address. Ports 80 and 443 are too
-/// common for that, so for them the address must match too, if the URL has one.
+/// Whether a connection to `target` and `port` could reach the arbiter at `url`. A machine has many addresses and
+/// names, so usually only the port is compared. Ports 80 and 443 are too common for that, so for them the address must
+/// match too, if the URL has an IP address.
 bool is_arbiter_at(const std::string& url, const config::ip_address& target, std::uint16_t port) {
   const auto parts = split_url(url);
   if (!parts) return false;

@@ -18,14 +18,15 @@ struct machine {
   [[nodiscard]] bool has(const config::ip_address& address) const;
 };
 
-/// `caller` is empty if it is unknown.
+/// Returns the origin of a check that was registered from the IP address `caller`. `caller` is empty if the address is
+/// unknown.
 [[nodiscard]] catalog::check_origin origin_of(std::string_view caller, const machine& own);
 
 /// Checks that a replica may connect to `target` for a check. Fails with `permission_denied` and the reason.
 [[nodiscard]] result<void> may_call(const config::ip_address& target, const catalog::check_origin& origin,
                                     const machine& own, const config::service_settings& settings);
 
-/// What an agent's checks must not call, even for a caller on its machine.
+/// The targets that an agent's health checks must not connect to.
 struct forbidden_targets {
   std::vector<std::string> arbiter_urls{};
   std::vector<std::uint16_t> own_ports{};  ///< the agent's HTTP ports, where a check would have a local caller's rights

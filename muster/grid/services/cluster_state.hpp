@@ -24,7 +24,7 @@ struct cluster_key {
 };
 
 struct actor_offer {
-  service_instance instance;  ///< with an id and an address
+  service_instance instance;  ///< its id and address are always set
   std::string node;
   bool is_reachable{true};
 

@@ -16,7 +16,7 @@ result<void> check_report(const catalog::state& stored, const catalog::service_e
   if (report == nullptr) return {};
   const auto* owner = stored.services().find_owner_of_check(report->id);
   if (owner != nullptr && owner->find_check(report->id)->definition.kind == catalog::check_kind::ttl) return {};
-  // Several clients register again when they read exactly these words.
+  // Do not change this text: several Consul clients match it exactly, and then register again.
   return fail(errc::not_found, R"(CheckID "{}" does not have associated TTL)", report->id);
 }
 

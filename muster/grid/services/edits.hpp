@@ -8,7 +8,7 @@
 /// Functions that inspect a `service_edit`, shared by replicas and agents.
 namespace muster::services {
 
-/// The check that an agent gives its host while the machine lacks the address that the agent announces.
+/// The id of the check that an agent adds to its host while the machine no longer has the agent's advertised address.
 inline constexpr std::string_view address_check_id = "machineAddress";
 
 /// The checks that the edit registers, except those of external hosts.
@@ -17,7 +17,7 @@ inline constexpr std::string_view address_check_id = "machineAddress";
 /// Fails with `not_found` if the edit reports on a check that has no TTL.
 [[nodiscard]] result<void> check_report(const catalog::state& stored, const catalog::service_edit& edit);
 
-/// Whether the edit removes something, and so has reached its goal if its target does not exist.
+/// Whether the edit is a removal. Such an edit counts as successful if its target does not exist.
 [[nodiscard]] bool is_removal(const catalog::service_edit& edit);
 
 }  // namespace muster::services

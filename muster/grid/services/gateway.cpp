@@ -58,7 +58,8 @@ std::string_view state_of(const cluster::member& member, const cluster::member_s
   return all.phase == cluster::phase::joining ? "joining" : "left";
 }
 
-/// `service` may be null.
+/// Splits the service's passing instances into messages of about `part_bytes` each. A null `service` gives one empty
+/// message.
 std::vector<discovery::listing_part> parts_of(discovery::listing_part empty, const services::service* service) {
   if (service == nullptr) return {empty};
   const auto passing = service->callable(catalog::health::passing);
@@ -104,7 +105,7 @@ class gateway_actor final : public actor<gateway_message> {
     decltype(agent_state::agent) agent;
     std::uint64_t offers_version{0};
     std::vector<service_instance> offers;
-    std::set<std::string> shown;  ///< its keys in `cluster_state::offers`
+    std::set<std::string> shown;  ///< the keys of this program's entries in `cluster_state::offers`
     std::map<std::string, std::uint64_t> followed;
   };
 
@@ -176,7 +177,8 @@ class gateway_actor final : public actor<gateway_message> {
     if (!change.vanished) {
       ++key.actors_by_node[node];
       key.type = change.entry.type.view();
-      // Only a singleton has such a path. That holds in all releases, so programs need not announce their singletons.
+      // Recognise a singleton by its actor path. In all releases only singletons have a path of this form, so programs
+      // need not announce them.
       const auto path = change.entry.path.view();
       key.is_singleton = path.starts_with("/user/$") && path.ends_with(fmt::format("/{}/instance", change.key.view()));
     } else if (key.actors_by_node[node]-- <= 1) {

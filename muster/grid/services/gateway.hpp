@@ -8,14 +8,16 @@
 #include "muster/grid/services/wake.hpp"
 #include "muster/receptionist/receptionist.hpp"
 
-/// A replica's actor in a cluster. It collects the members, the keys and the programs' offers, and sends listings.
+/// The actor that connects a replica to an actor cluster. It collects the cluster's members, the receptionist's keys
+/// and the instances that programs offer. It sends the programs the instances of the services that they subscribe to.
 namespace muster::gateway {
 
-/// Called in the gateway's turns, and must not block.
+/// Receives each new state of the cluster. The gateway actor calls it, so it must not block.
 using state_sink = std::function<void(std::shared_ptr<const services::cluster_state>)>;
-/// Called in the gateway's turns, and must not block.
+/// Receives requests to start an on-demand service. The gateway actor calls it, so it must not block.
 using wake_sink = std::function<void(services::wake_request)>;
-/// Takes each new view, from any thread. Programs find the gateway only after the first.
+/// Passes a new service view to the gateway, from any thread. Programs can find the gateway only after it has received
+/// the first view.
 using view_sink = std::function<void(services::view)>;
 
 [[nodiscard]] view_sink start(actor_system& system, std::shared_ptr<cluster::node> node, receptionist::handle keys,

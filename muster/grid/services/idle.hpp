@@ -8,7 +8,7 @@
 
 namespace muster::services {
 
-/// The reason of an idle instance that does nothing until a client asks for it.
+/// The `verdict::reason` of an idle instance whose server starts only when a client requests it.
 inline constexpr std::string_view on_demand_reason = "its server starts on demand";
 
 /// Whether the instance is idle only until its server has finished a start or a restart.
@@ -16,7 +16,7 @@ inline constexpr std::string_view on_demand_reason = "its server starts on deman
   return one.verdict.is_idle && one.verdict.reason != on_demand_reason;
 }
 
-/// Defined in sources.cpp.
+/// Whether the server's activation mode is `manual`, the default. Defined in sources.cpp.
 [[nodiscard]] bool has_manual_activation(const descriptor::server_entry& server);
 
 /// Whether the server has crashed or failed to start, as opposed to having been stopped.

@@ -14,7 +14,8 @@
 namespace muster::services {
 namespace {
 
-/// Marks the names of the added applications. No deployed name has a control character.
+/// The prefix of the names of the applications that `add_to` creates. It cannot collide with a deployed name, because
+/// those contain no control characters.
 constexpr char kept_mark = '\x1f';
 
 const deployment::reported_server* find_report(const deployment::grid_state& grid, const std::string& id,
@@ -121,7 +122,8 @@ void kept_programs::add_program(const program& kept, catalog::state& stored, dep
                               .application = kept_mark + id,
                               .encoded = std::make_shared<const bytes>(descriptor::encode(server))});
 
-  std::set<std::string, std::less<>> targets;  // the adapters and groups that its objects may name
+  // The adapters and groups that the server's well-known objects may refer to.
+  std::set<std::string, std::less<>> targets;
   for (const auto& adapter : kept.names.adapters) {
     const auto* group = stored.find_replica_group(adapter.replica_group);
     const bool joins = is_free_for_adapter(stored, adapter.replica_group) &&
@@ -145,7 +147,8 @@ void kept_programs::add_program(const program& kept, catalog::state& stored, dep
     const auto proxy = object.view();
     const bool is_free = proxy.identity.category != instance_name_ && stored.find_object(proxy.identity) == nullptr;
     if (!is_free || !targets.contains(proxy.adapter_id)) continue;
-    // The object gets no type, because other applications may have objects of that type.
+    // Give the object a placeholder type, so that it does not appear in queries for a type that other applications may
+    // use.
     editor.put_object(
         catalog::object::make_deployed(editor.intern_type(std::string{kept_mark}), object.content(), application));
   }

@@ -11,9 +11,10 @@
 
 namespace muster::services {
 
-/// Lets clients find the running servers that nodes keep although the database lacks their deployment
+/// Lets clients find the *kept* servers, which nodes still run although the database lacks their deployment
 /// (`missing_changes::kept_servers`). It adds them to copies of the catalog and of the nodes' state, which are never
-/// stored. They get only the names that are free, or that their own application has. Sans-IO, and owned by one strand.
+/// stored. A kept server may use a name only if that name is free or belongs to the server's own application. Sans-IO,
+/// and owned by one strand.
 class kept_programs {
  public:
   /// Limits the number of kept servers, because each change of the database or of a server processes all of them.
@@ -22,10 +23,10 @@ class kept_programs {
   /// The category `instance_name` is reserved for the registry's own objects.
   explicit kept_programs(std::string instance_name) : instance_name_{std::move(instance_name)} {}
 
-  /// Returns false, and changes nothing, if no node keeps a server.
+  /// Adds the kept servers to `stored` and `grid`. Returns false, and changes nothing, if there are none.
   bool add_to(catalog::state& stored, deployment::grid_state& grid);
 
-  /// Whether `add_to` has made this entry.
+  /// Whether this entry describes a kept server, that is, `add_to` created it.
   [[nodiscard]] static bool is_kept(const descriptor::server_entry& server) noexcept;
 
  private:
@@ -37,7 +38,7 @@ class kept_programs {
 
   void follow_nodes(const deployment::grid_state& grid);
   void follow_applications(const catalog::state& stored);
-  /// `stored` holds the database plus the kept programs that were added earlier.
+  /// Adds one kept server. `stored` holds the database plus the kept programs that were added earlier.
   void add_program(const program& kept, catalog::state& stored, deployment::grid_state& grid);
   [[nodiscard]] bool take_name(const std::string& name, const std::string& application);
 
@@ -45,7 +46,7 @@ class kept_programs {
   decltype(deployment::grid_state::missing_changes) told_;
   std::map<std::pair<std::string, std::string>, program> programs_;  ///< by node and id
   catalog::application_map applications_;
-  /// By each name of a service, group or adapter, in lower case: the applications that have it.
+  /// Maps each name of a service, replica group or adapter, in lower case, to the applications that use it.
   std::map<std::string, std::set<std::string>> owners_;
   bool are_owners_current_{false};
 };

@@ -14,19 +14,19 @@ using catalog::adapter_verdict;
 using catalog::health;
 using std::chrono::milliseconds;
 
-constexpr duration pulse = milliseconds{500};
+constexpr duration monitor_tick_interval = milliseconds{500};
 /// A longer gap between ticks means that the master was paused or waited for its disk, and may have missed renewals.
 constexpr duration stall_min = milliseconds{1500};
 /// Limits the restarts of a TTL after stalls. Otherwise a master that stalls often would never let a long TTL expire.
 constexpr int grants_max = 3;
 constexpr duration retry_delay = milliseconds{100};
-/// The gap between the first probes of checks. It divides no usual interval, so offsets that wrap around do not
-/// collide.
+/// The gap between the first probes of consecutive checks. The offsets are taken modulo the check's interval. 101 ms
+/// divides no usual interval, so they do not collide.
 constexpr duration probe_spacing = milliseconds{101};
 /// How long a check that cannot be run keeps passing. Then it turns into a warning, because its last result is too old.
 constexpr duration unchecked_time_max = std::chrono::minutes{1};
 constexpr int probes_at_once = 5;
-constexpr std::size_t unsettled_max = 2048;
+constexpr std::size_t pending_proposals_max = 2048;
 constexpr std::size_t running_probes_max = 2048;
 constexpr std::int64_t timeout_ms_default = 10'000;
 constexpr std::int64_t timeout_ms_max = 60'000;
@@ -50,7 +50,8 @@ catalog::judge_adapter judgement_of(const catalog::adapter& adapter, adapter_ver
   return {std::string{adapter.id()}, {adapter.proxy().begin(), adapter.proxy().end()}, found, std::move(reason)};
 }
 
-/// The key of the watch that the edit declares alive, or an empty string.
+/// If the edit reports a check or an adapter as alive, returns its key in `watches_`. Otherwise returns an empty
+/// string.
 std::string revived_by(const catalog::service_edit& edit) {
   const auto* report = std::get_if<catalog::report_check>(&edit);
   if (report != nullptr && report->status != health::critical) return watch_key(report->id);
@@ -147,12 +148,14 @@ void monitor::follow(watch wanted) {
   }
   auto& one = known->second;
   one.critical_since = one.shows(health::critical) ? std::min(one.critical_since, now_) : instant_never;
-  // A report that was under way for longer than the TTL must not leave the check without a deadline.
+  // Restart the TTL if the check is not critical but has no deadline. That happens when storing a report took longer
+  // than the TTL.
   if (one.has_ttl() && one.due_at == instant_never && !one.shows(health::critical)) renew(one);
   arm(one);
 }
 
-/// A single new check runs immediately. Checks that arrive in bulk, or that a new master inherits, are staggered.
+/// Returns the delay before a check's first probe. A single new check runs immediately. Checks that arrive in bulk, or
+/// that a new master inherits, are staggered.
 duration monitor::first_probe_delay(const watch& one) {
   if (!one.check->last.is_initial) return probe_spacing * static_cast<std::int64_t>(one.number - 1);
   if (now_ - std::exchange(last_new_probe_at_, now_) > probe_spacing) next_probe_at_ = now_;
@@ -177,16 +180,16 @@ std::optional<proposal> monitor::handle_request(catalog::service_edit edit, inst
   if (const auto* report = std::get_if<catalog::report_check>(&edit)) {
     if (const auto found = watches_.find(watch_key(report->id)); found != watches_.end()) renew(found->second);
     // A pending proposal may be this check's expiry. In that case, the renewal must be proposed too.
-    if (is_renewal(stored_, edit) && !(is_master_ && unsettled_.contains(subject))) return std::nullopt;
+    if (is_renewal(stored_, edit) && !(is_master_ && pending_proposals_.contains(subject))) return std::nullopt;
   }
-  ++unsettled_[subject];
+  ++pending_proposals_[subject];
   return proposal{std::move(edit), std::move(subject)};
 }
 
 void monitor::handle_outcome(const proposal& proposed, bool has_succeeded, instant now) {
   now_ = now;
   is_refused_ = !has_succeeded;
-  if (--unsettled_.at(proposed.subject) == 0) unsettled_.erase(proposed.subject);
+  if (--pending_proposals_.at(proposed.subject) == 0) pending_proposals_.erase(proposed.subject);
   const auto restart = [this](const catalog::service_check& check) {
     const auto found = watches_.find(watch_key(check.definition.id));
     if (found == watches_.end()) return;
@@ -200,8 +203,8 @@ void monitor::handle_outcome(const proposal& proposed, bool has_succeeded, insta
     }
     return;
   }
-  // Only a stored registration restarts the timers. Otherwise another host's failed attempts would keep a dead
-  // instance.
+  // Only a stored registration restarts the timers. Otherwise another host's failed attempts to register the same id
+  // would keep a dead instance alive.
   if (const auto* added = std::get_if<catalog::put_check>(&proposed.edit)) restart(added->check);
   if (const auto* again = std::get_if<catalog::register_instance>(&proposed.edit)) {
     std::ranges::for_each(again->wanted.checks, restart);
@@ -245,7 +248,8 @@ void monitor::renew(watch& one) {
 
 void monitor::set_silent(watch& one, bool is_silent) {
   if (is_silent == (one.silent_since != instant_never)) return;
-  // A new master inherits critical checks whose instances are never removed. They are no sign of a new outage.
+  // Do not count a check as newly silent if it is already critical and its instance is never removed. A new master
+  // inherits such checks, and they do not indicate a new outage.
   const bool is_old_news = one.shows(health::critical) && one.check->definition.remove_after_ms == 0;
   silence_of(one).remove(one.silent_since);
   one.silent_since = is_silent ? (is_old_news ? instant::min() : now_) : instant_never;
@@ -351,13 +355,13 @@ void monitor::arm(watch& one) {
 
 instant monitor::next_deadline() const noexcept {
   if (watches_.empty() && !pauses_removal()) return instant_never;
-  return std::min(last_tick_ + pulse, timers_.empty() ? instant_never : timers_.begin()->first.first);
+  return std::min(last_tick_ + monitor_tick_interval, timers_.empty() ? instant_never : timers_.begin()->first.first);
 }
 
 // --- Proposals ---
 
 bool monitor::may_propose(const watch& one) const {
-  return unsettled_.size() < unsettled_max && !unsettled_.contains(one.owner->instance.id);
+  return pending_proposals_.size() < pending_proposals_max && !pending_proposals_.contains(one.owner->instance.id);
 }
 
 void monitor::report(const watch& one, health status, std::string_view output) {
@@ -369,7 +373,7 @@ void monitor::report(const watch& one, health status, std::string_view output) {
 }
 
 void monitor::propose(const watch& one, catalog::service_edit edit) {
-  ++unsettled_[one.owner->instance.id];
+  ++pending_proposals_[one.owner->instance.id];
   ready_.proposals.push_back({std::move(edit), one.owner->instance.id});
 }
 

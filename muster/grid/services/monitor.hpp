@@ -18,7 +18,7 @@
 
 namespace muster::services {
 
-/// An edit for the log. Its outcome must go to `monitor::handle_outcome`.
+/// An edit that the caller must store. The caller must then pass the outcome to `monitor::handle_outcome`.
 struct proposal {
   catalog::service_edit edit;
   std::string subject;  ///< the id of the instance or the adapter
@@ -32,7 +32,7 @@ using ttl_remainders = std::map<std::string, std::int64_t>;
 /// owned by one strand.
 class monitor {
  public:
-  /// Propose the edits in order, and before any later result of `handle_request`.
+  /// The monitor's output. Propose these edits in order, and before any edit that a later `handle_request` returns.
   struct ready {
     std::vector<proposal> proposals;
     std::vector<probe> probes;
@@ -42,9 +42,10 @@ class monitor {
   monitor(const monitor&) = delete;
   monitor& operator=(const monitor&) = delete;
 
-  /// Call it after each commit, and each change of role.
+  /// Updates the set of monitored checks from `stored`. Call it after each commit, and after each change of role.
   void handle_state(const catalog::state& stored, bool is_master, instant now);
-  /// Takes a caller's edit. Returns nothing if it only renews a TTL, which needs no change, and no master either.
+  /// Turns a caller's edit into a proposal. Returns nothing if the edit only renews a TTL: a renewal is not stored, so
+  /// it needs no master.
   [[nodiscard]] std::optional<proposal> handle_request(catalog::service_edit edit, instant now);
   void handle_outcome(const proposal& proposed, bool has_succeeded, instant now);
   void handle_probe(const probe& finished, const probe_outcome& outcome, instant now);
@@ -59,11 +60,11 @@ class monitor {
   [[nodiscard]] bool pauses_removal() const noexcept { return of_ttls_.is_widespread() || of_probes_.is_widespread(); }
 
  private:
-  /// One check. A dynamic adapter is watched as if it were an instance with a check of TCP.
+  /// The monitoring state of one check. A dynamic adapter is monitored like an instance with a TCP check.
   struct watch {
     std::uint64_t number{0};
     std::shared_ptr<const catalog::registration> owner{};
-    const catalog::service_check* check{nullptr};  ///< in `owner`
+    const catalog::service_check* check{nullptr};  ///< points into `owner`
     catalog::ref<catalog::adapter> adapter{};
     instant due_at{};  ///< when the TTL expires, or the next probe starts
     instant timer_at{instant_never};
@@ -108,9 +109,11 @@ class monitor {
   instant next_probe_at_{};
   bool is_refused_{false};  ///< the last proposal has failed
   std::unordered_map<std::string, watch> watches_;
-  /// A timer may fire early, so a renewal need not move it.
+  /// The next timer of each check, earliest first. A timer that fires early is harmless, so a TTL renewal does not
+  /// reschedule it.
   std::map<std::pair<instant, std::uint64_t>, watch*> timers_;
-  std::map<std::string, std::size_t> unsettled_;  ///< proposals without an outcome, by subject
+  std::map<std::string, std::size_t>
+      pending_proposals_;  ///< the number of pending proposals for each instance or adapter
   silence_count of_ttls_;
   silence_count of_probes_;
   std::size_t running_probes_{0};

@@ -11,7 +11,8 @@ namespace muster::services {
 
 enum class distance : std::uint8_t { same_machine, same_zone, elsewhere };
 
-/// If `host` is null, only the address is compared.
+/// Returns whether a target is on the same machine as `from`, in the same zone, or elsewhere. If `host` is null, only
+/// the address is compared.
 [[nodiscard]] inline distance distance_between(const config::machine_position& from, const catalog::host* host,
                                                std::string_view address) {
   if (host == nullptr) return address == from.address ? distance::same_machine : distance::elsewhere;

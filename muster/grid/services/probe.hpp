@@ -12,15 +12,16 @@ namespace muster::services {
 struct probe {
   std::string key;
   std::uint64_t watch_number{0};
-  catalog::check_definition check{};                ///< with a timeout
-  std::vector<descriptor::health_check> targets{};  ///< at least one; it is enough that one of them passes
-  bool is_of_adapter{false};  ///< the operator has enabled adapter checks, so any address may be called
+  catalog::check_definition check{};                ///< its timeout is always set
+  std::vector<descriptor::health_check> targets{};  ///< never empty; the probe passes if any target passes
+  /// The probe checks a dynamic adapter; it may call any address, because the operator has enabled such checks.
+  bool is_of_adapter{false};
 };
 
 struct probe_outcome {
   catalog::health status{catalog::health::critical};
   std::string output{};
-  bool was_heard{false};  ///< there was an answer, even if a bad one
+  bool was_heard{false};  ///< the target responded, even if with a failure
   /// The checking process lacked file descriptors or memory, so `status` says nothing about the service.
   bool is_own_failure{false};
   bool was_redirected{false};

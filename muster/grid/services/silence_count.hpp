@@ -9,14 +9,15 @@
 namespace muster::services {
 
 /// Detects that most checks of a set have stopped responding together. The fault is then probably in the network or the
-/// master. Removal should pause, because many programs never register again once they are removed.
+/// master. The automatic removal of instances should then pause, because many programs never register again once they
+/// are removed.
 class silence_count {
  public:
   static constexpr std::size_t silent_min = 5;
   /// A check that has been silent for longer counts as really dead, so that dead instances are eventually removed.
   static constexpr duration memory = std::chrono::minutes{30};
 
-  /// `silent_since` is `instant_never` for a check that is heard.
+  /// Counts a check. `silent_since` is when it stopped responding, or `instant_never` if it responds.
   void add(instant silent_since) {
     if (silent_since == instant_never) {
       ++heard_;
@@ -37,7 +38,8 @@ class silence_count {
   void restart(instant now) noexcept { calm_since_ = now; }
 
   [[nodiscard]] bool is_widespread() const noexcept { return is_widespread_; }
-  /// From this time on, the silence of a check says something about its instance.
+  /// The end of the last widespread silence, or the last `restart`. Only silence after this time counts towards
+  /// removing an instance.
   [[nodiscard]] instant calm_since() const noexcept { return calm_since_; }
 
  private:

@@ -24,13 +24,15 @@ constexpr std::string_view disabled_reason = "its server is disabled, or its nod
 verdict failing(std::string_view reason) { return {health::critical, catalog::to_check_output(reason)}; }
 verdict idle(std::string reason) { return {health::critical, std::move(reason), /*is_idle=*/true}; }
 
-/// Ice's names may contain any bytes, but the front ends need valid UTF-8.
+/// Makes a registration, and escapes invalid UTF-8 in it. Ice's names may contain any bytes, but the front ends need
+/// valid UTF-8.
 std::shared_ptr<const catalog::registration> record_of(service_instance described) {
   for (auto* text : {&described.name, &described.id, &described.address}) *text = escape_invalid_utf8(*text);
   return std::make_shared<const catalog::registration>(catalog::registration{std::move(described)});
 }
 
-/// Takes the first endpoint over TCP, and prefers one that other machines can reach.
+/// Sets the instance's address and port from the proxy's first TCP-based endpoint, preferring one that is not a
+/// loopback address.
 void set_endpoint(service_instance& described, byte_view proxy) {
   for (const auto& endpoint : catalog::ip_endpoints_of(catalog::trusted_view(proxy))) {
     const auto address = config::parse_ip_address(endpoint.host);
@@ -48,7 +50,8 @@ verdict judge_running(const node_protocol::server_condition& condition) {
   return condition.awaits_check ? idle("its server has not passed its check yet") : verdict{};
 }
 
-/// `adapter` is null for the server's own port.
+/// Computes the health of a deployed instance. `adapter` is null if the instance is the server's own port rather than
+/// an Ice adapter.
 verdict judge_deployed(const descriptor::server_entry& server, const descriptor::adapter_entry* adapter,
                        bool can_be_demanded, const deployment::grid_state& grid) {
   if (!server.problem.empty()) return failing("its server is invalid");
@@ -72,7 +75,7 @@ verdict judge_deployed(const descriptor::server_entry& server, const descriptor:
   return failing(has_last_run_failed(status.condition) ? "its server has failed" : "its server is stopped");
 }
 
-/// Whether a server that is not serving may do so soon. One that has failed gets another try.
+/// Whether a server that is not serving is starting, or could be started. This includes a server whose last run failed.
 bool can_start(const descriptor::server_entry& server, const verdict& judged, const deployment::grid_state& grid) {
   if (judged.status == health::passing || judged.is_idle) return judged.is_idle;
   const auto* node = grid.activity.nodes.find(server.node);
@@ -103,7 +106,7 @@ service_instance declared_by(const descriptor::server_entry& server, const deplo
   return out;
 }
 
-/// `subject` is `it` or `its node`.
+/// Derives an instance's health from its worst check. `subject`, "it" or "its node", is used in the text of the reason.
 verdict judge_by(const catalog::service_check& worst, std::string_view subject) {
   const auto& [check, last] = worst;
   constexpr std::size_t excerpt_bytes = 200;

@@ -16,13 +16,13 @@ namespace muster::services {
 
 [[nodiscard]] instance instance_of(const std::shared_ptr<const catalog::registration>& record);
 [[nodiscard]] instance instance_of(const actor_offer& offer);
-/// `withdrawn` may be null.
+/// Converts a dynamic adapter. `withdrawn` is null unless the adapter was withdrawn because it failed its check.
 [[nodiscard]] instance instance_of(const catalog::adapter& adapter, const catalog::withdrawal* withdrawn);
 
-/// An instance of the service `consul`.
+/// Returns the instance that represents a replica in the built-in service `consul`.
 [[nodiscard]] instance instance_of_replica(const std::string& name, const service_instance& described);
 
-/// Places the instance on a host, whose checks then count for it. `host` may be null.
+/// Assigns the instance to a host, so that the host's checks also affect the instance's health. `host` may be null.
 [[nodiscard]] instance on_host(instance one, const std::shared_ptr<const catalog::host>& host);
 
 /// Calls `visit` with the old and the new state of each changed instance of a host. Either pointer may be null.

@@ -28,8 +28,8 @@ inline constexpr auto source_names =
 struct verdict {
   health status{health::passing};
   std::string reason{};
-  bool is_idle{false};   ///< it does not pass yet, but is starting or would start on demand
-  bool can_wake{false};  ///< a caller who asks for its service should wait for its server to start
+  bool is_idle{false};   ///< the instance is not passing yet, but is starting or would start on demand
+  bool can_wake{false};  ///< a lookup of the service should wait for this instance's server to start
 
   friend bool operator==(const verdict&, const verdict&) = default;
 };
@@ -42,7 +42,8 @@ struct transition {
 
 struct instance {
   services::source source{};
-  /// Only a registered instance has checks in it. An adapter that is not active has no address.
+  /// The instance's description. It contains checks only for a registered instance, and no address for an inactive
+  /// adapter.
   std::shared_ptr<const catalog::registration> record{};
   services::verdict verdict{};
   std::string node{};  ///< the name of a grid node, or of a cluster node
@@ -50,14 +51,15 @@ struct instance {
   /// Suppresses `service_unavailable`: the instance starts on demand, or its replica group reports the problem.
   bool may_fail{false};
   std::vector<transition> history{};  ///< the last changes of status that this replica has seen; never empty in a view
-  std::shared_ptr<const catalog::host> host{};  ///< null unless it runs beside an agent, or on an external host
-  std::uint64_t created_index{0};               ///< see `view`
+  /// Null unless the instance is on an agent's machine or on an external host.
+  std::shared_ptr<const catalog::host> host{};
+  std::uint64_t created_index{0};  ///< the `view::index` at which the instance was added
   std::uint64_t modified_index{0};
 
   [[nodiscard]] const std::string& id() const noexcept { return record->instance.id; }
   [[nodiscard]] const std::string& address() const noexcept { return record->address(); }
   [[nodiscard]] std::uint16_t port() const noexcept { return record->instance.port; }
-  /// The name of its node for Consul's clients. An address without a host counts as a node.
+  /// The node name that Consul's clients see: the host's name, or the instance's address if it has no host.
   [[nodiscard]] const std::string& host_name() const noexcept { return host ? host->name : address(); }
   /// The agent, node or replica that must be alive for this instance to be available. Empty if there is none.
   [[nodiscard]] std::string_view machine() const noexcept {
@@ -66,11 +68,11 @@ struct instance {
     }
     return source == source::actors ? std::string_view{} : node;
   }
-  /// Ignores case.
+  /// Whether the instance has all of `tags`, ignoring case.
   [[nodiscard]] bool has_tags(std::span<const std::string> tags) const;
 };
 
-/// A service's name in lower case, and the key of an instance in it.
+/// Locates an instance in a `view`: the service's name in lower case, and the instance's key within that service.
 using place = std::pair<std::string, std::string>;
 
 struct service {
@@ -78,7 +80,7 @@ struct service {
   std::uint64_t index{0};
   catalog::named_map<instance> instances{};  ///< never empty
 
-  // These count instances.
+  // The following members are counts of instances.
   catalog::named_map<int> by_tag{};
   std::array<int, catalog::health_names.size()> by_status{};
   std::array<int, source_names.size()> by_source{};
@@ -92,9 +94,9 @@ struct service {
     return std::cmp_equal(by_source.at(static_cast<std::size_t>(source::replicas)), instances.size());
   }
   [[nodiscard]] std::vector<std::string_view> sorted_tags() const;
-  /// By id, and then by host.
+  /// Returns the instances, sorted by id and then by host name.
   [[nodiscard]] std::vector<const instance*> sorted() const;
-  /// Those of `sorted` that have an address, and whose status is no worse than `worst`.
+  /// Returns the instances that have an address and a status no worse than `worst`, sorted by id and then by host name.
   [[nodiscard]] std::vector<const instance*> callable(health worst) const;
 };
 
@@ -103,7 +105,7 @@ struct service {
 struct outline {
   std::string name{};
   std::vector<std::string> tags{};  ///< sorted
-  bool is_claimed{false};           ///< a deployment holds the name
+  bool is_claimed{false};           ///< the name is reserved for a deployed service
 
   friend bool operator==(const outline&, const outline&) = default;
 };
@@ -114,15 +116,16 @@ struct outline {
 struct view {
   catalog::named_map<service> by_name{};  ///< by name in lower case
   std::uint64_t index{1};
-  std::uint64_t catalog_index{1};                                    ///< covers all but health
-  std::uint64_t absence_index{1};                                    ///< the index of any service that does not exist
-  services::claims claims{};                                         ///< no instance in `by_name` violates them
+  std::uint64_t catalog_index{1};  ///< rises with every change except changes of health
+  std::uint64_t absence_index{1};  ///< the index of any service that does not exist
+  services::claims claims{};       ///< the reserved names and ids; no instance in `by_name` conflicts with them
   catalog::named_map<std::shared_ptr<const catalog::host>> hosts{};  ///< by name in lower case
   catalog::named_map<outline> outlines{};                            ///< by name in lower case; empty at a replica
-  /// Where the instances of each `instance::machine` are. An entry is replaced whenever its instance changes.
+  /// An index from each machine (`instance::machine`) to its instances. An entry is replaced whenever its instance
+  /// changes.
   catalog::named_map<catalog::named_map<place>> by_machine{};
 
-  /// Ignores case. Null if there is none.
+  /// Finds a service by name, ignoring case. Returns null if there is none.
   [[nodiscard]] const service* find(std::string_view name) const;
   [[nodiscard]] const instance* find(const place& at) const;
   [[nodiscard]] const catalog::host* find_host(std::string_view name) const;

@@ -10,7 +10,7 @@ namespace {
 using observation::for_each_changed;
 using observation::for_each_difference;
 
-/// The agent has come or gone, or its host has other checks or metadata.
+/// Whether the agent was added or removed, or its host's checks or metadata have changed.
 bool has_other_host(const catalog::named<catalog::hosted>* before, const catalog::named<catalog::hosted>* after) {
   if (before == nullptr || after == nullptr) return before != after;
   return before->value.host != after->value.host;
@@ -53,7 +53,8 @@ void view_builder::update(view_inputs next, std::int64_t wall_clock_ms) {
 }
 
 void view_builder::update_host(std::string_view name, const catalog::hosted* before, const catalog::hosted* after) {
-  // An agent hides an external host of the same name, but not its instances.
+  // If an agent and an external host have the same name, list only the agent as a host. The instances of both stay
+  // visible.
   const auto* external = inputs_.stored.services().external_hosts.get(name);
   const auto agent = host_of_agent(name);
   editor_.set_host(name, agent || external == nullptr ? agent : external->content.host);
@@ -205,14 +206,14 @@ void view_builder::admit(const place& at, instance next) {
 
 void view_builder::enforce_claims(const claims& previous) {
   if (previous.ids.is_same_as(current().claims.ids) && previous.names.is_same_as(current().claims.names)) return;
-  auto doubtful = rivals_since(previous);
+  auto doubtful = conflicts_since(previous);
   for (const auto& [at, one] : excluded_) {
     if (current().claims.check(*one.record)) doubtful.emplace(at, one);
   }
   for (auto& [at, one] : doubtful) admit(at, std::move(one));
 }
 
-std::map<place, instance> view_builder::rivals_since(const claims& previous) const {
+std::map<place, instance> view_builder::conflicts_since(const claims& previous) const {
   std::map<place, instance> rivals;
   for_each_difference(previous.names, current().claims.names, [&](const auto* before, const auto* after) {
     const auto* whole = before == nullptr ? current().by_name.get(after->name) : nullptr;

@@ -15,7 +15,7 @@
 
 namespace muster::services {
 
-/// The parts of a replica's published state from which its services follow.
+/// The parts of a replica's published state from which the service view is built.
 struct view_inputs {
   catalog::state stored{};
   deployment::grid_state grid{};
@@ -32,7 +32,7 @@ class view_builder {
  public:
   explicit view_builder(std::int64_t wall_clock_ms, const config::service_settings& settings = {});
 
-  /// Looks only at what differs from the last call.
+  /// Updates the view. Processes only the inputs that have changed since the last call.
   void update(view_inputs next, std::int64_t wall_clock_ms);
   [[nodiscard]] const view& current() const noexcept { return editor_.current(); }
   /// One event for each instance that has been excluded since the last call.
@@ -43,7 +43,7 @@ class view_builder {
   struct server_places {
     names adapters;
     std::set<place> shown;
-    std::int32_t pid{0};       ///< in its node's last report
+    std::int32_t pid{0};       ///< the server's process id in its node's last report
     bool is_in_reload{false};  ///< see `follow_reload`
   };
 
@@ -58,11 +58,11 @@ class view_builder {
   [[nodiscard]] std::shared_ptr<const catalog::host> host_of_agent(std::string_view name) const;
   void update_adapters(const catalog::state& previous);
   void replace(std::string_view key, const std::optional<instance>& before, std::optional<instance> after);
-  /// Shows an instance that has registered itself, or excludes it.
+  /// Adds a self-registered instance to the view, or excludes it if its name or id is reserved for a deployed instance.
   void admit(const place& at, instance next);
   void enforce_claims(const claims& previous);
-  /// The instances that have registered themselves, and may violate a claim that `previous` lacks.
-  [[nodiscard]] std::map<place, instance> rivals_since(const claims& previous) const;
+  /// Returns the self-registered instances that may conflict with a name or id that has been reserved since `previous`.
+  [[nodiscard]] std::map<place, instance> conflicts_since(const claims& previous) const;
   void count_claims(const instance& one, int step);
   void put(const place& at, instance next);
   void erase(const place& at);
@@ -71,7 +71,7 @@ class view_builder {
   view_inputs inputs_;
   view_editor editor_;
   std::map<place, instance> excluded_;
-  std::set<place> kept_;  ///< the instances of `kept_programs`, which claim nothing
+  std::set<place> kept_;  ///< the instances from `kept_programs`; these reserve no names or ids
   std::vector<event> events_;
   std::map<std::string, server_places, std::less<>> servers_;
   std::map<std::string, names, std::less<>> servers_of_node_;

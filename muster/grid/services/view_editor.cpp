@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::size_t transitions_max = 10;
 
-/// `step` is 1 when an instance is added, and -1 when it is removed.
+/// Updates the service's instance counts. `step` is 1 when an instance is added, and -1 when it is removed.
 void tally(service& whole, const instance& one, int step) {
   whole.by_status.at(static_cast<std::size_t>(one.verdict.status)) += step;
   MUSTER_INVARIANT(whole.count(one.verdict.status) >= 0, "only an instance that was counted goes");
@@ -28,7 +28,7 @@ bool point_at_equals(const std::shared_ptr<Value>& left, const std::shared_ptr<V
   return left == right || (left && right && *left == *right);
 }
 
-/// Compares all but the checks.
+/// Whether two hosts have the same catalog entry. Their checks are ignored.
 bool have_same_entry(const catalog::host* left, const catalog::host* right) {
   const auto entry_of = [](const catalog::host& one) {
     return std::tie(one.name, one.address, one.id, one.meta, one.tagged_addresses);
@@ -53,8 +53,8 @@ place place_of(const instance& one, std::string_view key) {
 }
 
 view_editor::view_editor(std::int64_t wall_clock_ms) {
-  // This leaves room for 25,000 changes a second. Until 2096 an index has at most 14 digits, the most that Lua prints
-  // exactly.
+  // The factor 25 keeps indices rising across restarts at up to 25,000 changes a second. Until 2096 an index has at
+  // most 14 digits, the most that Lua prints exactly.
   view_.index = view_.catalog_index = view_.absence_index = static_cast<std::uint64_t>(wall_clock_ms) * 25 + 1;
 }
 

@@ -9,29 +9,31 @@
 
 namespace muster::services {
 
-/// `key` distinguishes the instance from others with the same source, server and host.
+/// Returns the instance's position in a view. `key` distinguishes the instance from others with the same source, server
+/// and host.
 [[nodiscard]] place place_of(const instance& one, std::string_view key);
 
 /// Changes a `view`, and keeps its counts, histories and indices consistent. An edit without effect changes no index.
 class view_editor {
  public:
-  /// The indices begin at the time of the start, so that a client does not see them fall after a restart.
+  /// The first index is derived from the wall clock, so that clients do not see indices decrease after a restart.
   explicit view_editor(std::int64_t wall_clock_ms);
 
   [[nodiscard]] const view& current() const noexcept { return view_; }
-  /// Null if there is none.
+  /// Returns the instance at `at`, or null.
   [[nodiscard]] const instance* find(const place& at) const { return view_.find(at); }
   [[nodiscard]] services::claims& claims() noexcept { return view_.claims; }
 
-  /// `now_ms` stamps a change of status. Returns whether the instance is new or has changed its entry in the catalog.
+  /// Adds or replaces an instance. `now_ms` is recorded as the time of a status change. Returns true if the instance is
+  /// new, or if its catalog entry (not just its health) has changed.
   bool put(const place& at, instance next, std::int64_t now_ms);
   void erase(const place& at);
-  /// Gives the service this spelling of its name.
+  /// Changes the capitalisation of a service's name to that of `name`.
   void respell(const std::string& key, const std::string& name);
 
-  /// Null removes the host.
+  /// Adds or replaces a host. A null `host` removes it.
   void set_host(std::string_view name, const std::shared_ptr<const catalog::host>& host);
-  /// Null removes the outline.
+  /// Adds or replaces a service's outline (its name and tags). A null `known` removes it.
   void set_outline(std::string_view name, const outline* known);
 
  private:

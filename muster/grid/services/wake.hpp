@@ -14,8 +14,8 @@ struct wake_request {
   friend auto operator<=>(const wake_request&, const wake_request&) = default;
 };
 
-/// The instances of which one must start, or finish its start, before the caller gets an answer. Empty if an instance
-/// serves already, or if none can be woken.
+/// Returns the instances that could be started for this request, or are already starting. The caller waits for one of
+/// them. The result is empty if an instance already serves, or if none can be started.
 [[nodiscard]] std::vector<const instance*> sleepers_for(const wake_request& wanted, const view& all);
 
 }  // namespace muster::services

@@ -8,7 +8,8 @@
 namespace muster::probes {
 namespace {
 
-/// Returns an empty string if the machine has none of the published addresses, for example behind NAT.
+/// Returns the first published address that belongs to this machine. Returns an empty string if there is none, for
+/// example behind NAT.
 std::string first_external_address(const catalog::encoded_proxy& published) {
   const auto external = os::read_local_network().external;
   for (const auto& endpoint : ip_endpoints_of(published.view())) {

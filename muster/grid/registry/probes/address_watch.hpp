@@ -12,10 +12,11 @@ namespace muster::probes {
 
 /// Checks once a second whether the machine still has a replica's address. It watches the first published address that
 /// belongs to the machine, ignoring loopback and container bridges. While that address is missing, the replica
-/// publishes each change of the machine's addresses. It still reports the loss, because a locator may name the address.
+/// publishes each change of the machine's addresses. It still reports the loss, because clients may have the lost
+/// address in their locator proxy.
 class address_watch {
  public:
-  /// These run on the watch's thread.
+  /// These callbacks run on the watch's thread.
   struct ports {
     /// Publishes the machine's current addresses, and returns the replica's internal endpoints.
     std::function<catalog::encoded_proxy()> publish;

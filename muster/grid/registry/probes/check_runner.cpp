@@ -81,18 +81,18 @@ struct probe_run {
           /*was_heard=*/true, /*is_own_failure=*/false, /*was_redirected=*/redirects_left != redirects_max});
   }
 
-  /// Returns false if the answer is not a redirect that should be followed.
+  /// Follows an HTTP redirect. Returns false if the answer is not a redirect that should be followed.
   bool follow_redirect(const os::port_answer& answer, duration elapsed) {
     if (answer.status / 100 != 3 || answer.location.empty()) return false;
     if (!wanted.check.follows_redirects || redirects_left-- == 0) return false;
     auto location = resolve_location({request.has_tls, authority(), request.path, ""}, answer.location);
     std::vector<std::string> login;
     descriptor::move_login_to_header(location, login);
-    // A location such as `tcp:80` is a valid target, but no URL.
+    // Require a URL, because `parse_check_target` alone would also accept a location such as `tcp:80`.
     const auto target = split_url(location) ? descriptor::parse_check_target(location) : std::nullopt;
     if (!target) return false;
     if (target->host != request.host) {
-      request.headers = std::move(login);  // the check's own headers may hold secrets
+      request.headers = std::move(login);  // do not send the check's headers to another host: they may hold secrets
       request.tls_server_name.clear();
     }
     if (answer.status <= 303 && request.method != "HEAD") request.method = request.body = "";
@@ -103,7 +103,7 @@ struct probe_run {
 
   [[nodiscard]] std::string authority() const { return catalog::authority_of(request.host, request.port); }
 
-  /// Without the query, which may hold a secret.
+  /// Returns the request's URL without the query string, which may hold a secret.
   [[nodiscard]] std::string url() const {
     return fmt::format("{}://{}{}", request.has_tls ? "https" : "http", authority(),
                        request.path.substr(0, request.path.find('?')));

@@ -16,24 +16,26 @@ namespace muster::probes {
 /// empty guard allows every address.
 using address_guard = std::function<result<void>(const config::ip_address& address, std::uint16_t port)>;
 
-/// Runs checks of TCP, HTTP and gRPC for replicas, agents and nodes, and judges the answers. Any thread may call it.
+/// Runs TCP, HTTP and gRPC health checks for replicas, agents and nodes, and evaluates the responses. Any thread may
+/// call it.
 ///
 /// Its thread starts with the first check, and calls each `done` once. The destructor drops the running checks without
-/// calling their `done`, and waits for no name server.
+/// calling their `done`, and does not wait for pending DNS lookups.
 class check_runner {
  public:
   /// Runs a registered service's check, with Consul's rule: 2xx passes, 429 is a warning, and redirects are followed.
   void run(const services::probe& wanted, address_guard guard, std::function<void(services::probe_outcome)> done);
 
-  /// Runs a server's `Muster.Check` other than `ice`: 200 to 399 pass, and no certificate is verified. The error is
-  /// `limit_exceeded` if this process lacks file descriptors or memory.
+  /// Runs a server's `Muster.Check`, which must not be of the type `ice`. The HTTP statuses 200 to 399 pass, and no
+  /// certificate is verified. The error is `limit_exceeded` if this process lacks file descriptors or memory.
   void run(const descriptor::health_check& check, std::function<void(const result<void>&)> done);
 
  private:
   [[nodiscard]] result<os::port_checker*> checker();
 
   std::mutex start_mutex_;
-  /// Points to `checker_`. A `done` may start another check during destruction, when the optional already looks empty.
+  /// Points to the value of `checker_`. The pointer is needed because a `done` callback may start another check while
+  /// `checker_` is being destroyed, when the optional already reports that it is empty.
   os::port_checker* started_{nullptr};
   std::optional<os::port_checker> checker_;
 };

@@ -33,10 +33,11 @@ descriptor::health_check connection_to(const std::string& host, std::uint16_t po
   return {.protocol = descriptor::check_protocol::tcp, .host = host, .port = port, .timeout = timeout};
 }
 
-/// Running out of file descriptors is no refusal, because it says nothing about the server.
+/// Whether a connection to the server has failed. Running out of file descriptors does not count, because it says
+/// nothing about the server.
 bool is_refused(const result<void>& connected) { return !connected && connected.error().code != errc::limit_exceeded; }
 
-/// Looks for a named port that listens only on loopback. Skips a port that is closed there too, since it may open
+/// Looks for a named port that listens only on loopback. Skips a port that is closed on loopback too, since it may open
 /// later.
 void find_loopback_port(check_runner& runner, const descriptor::health_check& passed, listing rest,
                         const warning_done& done) {

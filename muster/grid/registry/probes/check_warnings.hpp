@@ -10,17 +10,18 @@ namespace muster::probes {
 /// The address and the ports that service discovery gives out for a server.
 struct listing {
   std::string address{};   ///< may be empty
-  bool is_binding{false};  ///< if the server does not listen there, its check fails instead of warning
+  bool is_binding{false};  ///< if true, not listening at this address fails the check instead of causing a warning
   std::uint16_t port{0};
   named_ports more_ports{};  ///< these cause only warnings, because a port may be meant for local use
 };
 
 using warning_done = std::function<void(const result<std::string>&)>;
 
-/// Looks for a reason why a server's check, which has just passed, may mislead: the server does not listen where it is
-/// listed, or the check is redirected to a page that fails. It calls only this machine.
+/// Looks for signs that a server is unusable although its check has just passed: it does not listen at the address that
+/// service discovery gives out, or the check is redirected to a page that fails. Connects only to this machine.
 ///
-/// `done` gets one sentence, or an empty text. It is called like the `done` of `runner`.
+/// `done` gets a one-sentence warning, or an empty string. The threading rules of `check_runner`'s callbacks apply to
+/// it.
 void find_check_warning(check_runner& runner, const descriptor::health_check& passed, const listing& listed,
                         const warning_done& done);
 

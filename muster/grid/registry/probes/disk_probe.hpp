@@ -7,9 +7,10 @@ namespace muster::probes {
 
 /// Both functions return a `daemon_condition::disk_warning`. They block while the disk hangs.
 
-/// Empty unless the disk is nearly full.
+/// Returns a warning if the disk is nearly full, and otherwise an empty string.
 [[nodiscard]] std::string check_space(const std::filesystem::path& directory);
-/// Writes and syncs a file without a name. Empty if that works, or fails for a reason other than the disk.
+/// Tests the disk by writing and syncing an unnamed temporary file. Returns a warning if the disk causes a failure, and
+/// otherwise an empty string.
 [[nodiscard]] std::string check_writing(const std::filesystem::path& directory);
 
 }  // namespace muster::probes

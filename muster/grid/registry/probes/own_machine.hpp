@@ -6,7 +6,7 @@
 namespace muster::probes {
 
 /// This machine's name and the addresses of its interfaces, at most five seconds old. `own_machine()->has(address)`
-/// tells whether a connection to an address ends here. Any thread may call it.
+/// returns whether an address belongs to this machine. Any thread may call it.
 [[nodiscard]] std::shared_ptr<const services::machine> own_machine();
 
 }  // namespace muster::probes

@@ -5,7 +5,7 @@
 
 namespace muster::probes {
 
-/// Runs a `registry::stall_watch`. Its thread touches no disk.
+/// Runs a `registry::stall_watch` on its own thread. That thread does no disk I/O, so a hanging disk cannot block it.
 class stall_thread {
  public:
   stall_thread(registry::service& replica, arbiter::port* arbiter, duration interval)

@@ -27,8 +27,8 @@ struct allocation_limits {
   std::size_t waiting_per_session_max{10'000};
 };
 
-/// The caller performs the effects in the order of this struct's members. So a session becomes a server's owner
-/// before the session gets its answer.
+/// The output of the `allocation_table`. The caller performs the effects in the order of this struct's members. So a
+/// session becomes a server's owner before the session gets its answer.
 struct allocation_effects {
   struct owner_change {
     std::string server;
@@ -70,7 +70,8 @@ class allocation_table {
   /// Replaces the `offer`, the list of servers and objects that sessions can allocate. A waiting request fails if its
   /// object or type is not in the new offer. All other requests keep their places in the queues.
   void handle_offer(offer new_offer);
-  /// If the request is not granted, it fails in the first `poll_effects` at or after `deadline`.
+  /// Adds an allocation request, and returns its ticket. If the request is not granted, it fails in the first
+  /// `poll_effects` at or after `deadline`.
   [[nodiscard]] allocation_ticket handle_request(session_id requester, const allocation_target& target,
                                                  instant deadline);
   /// Fails with `not_found` for an unknown object, and with `conflict` if `holder` does not hold the object.
@@ -82,7 +83,7 @@ class allocation_table {
   [[nodiscard]] instant next_deadline() const noexcept;
 
   [[nodiscard]] const std::set<Ice::Identity>& objects_of(session_id holder) const;
-  /// The object must be in the current offer.
+  /// Returns the id of the object's server. The object must be in the current offer.
   [[nodiscard]] const std::string& server_of(const Ice::Identity& id) const {
     return objects_.at(id).server->offered->id;
   }

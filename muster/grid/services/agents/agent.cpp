@@ -10,14 +10,16 @@
 namespace muster::agents {
 namespace {
 
-/// How long a starting agent waits for a source. A replica that starts with it first waits some seconds for other
-/// agents.
+/// How long a starting agent waits for a source replica. A replica that starts at the same time needs a few seconds,
+/// because it waits for the other agents first.
 constexpr duration start_time_max = std::chrono::seconds{6};
 constexpr duration confirmation_wait_max = std::chrono::milliseconds{250};
 constexpr duration topic_sweep_interval = std::chrono::minutes{1};
-/// A rejection may be temporary, so the agent retries. It does so rarely, because each new session needs a full report.
+/// The delay before the agent reconnects to a replica that has rejected it. The delay is long, because each new session
+/// needs a full report.
 constexpr duration session_retry_delay = std::chrono::seconds{30};
-/// How long callers wait for a replica before they get stored knowledge. A DNS query waits at most three seconds.
+/// How long lookups wait for a replica before the agent answers from its saved data. This must be less than the three
+/// seconds that a DNS query may wait.
 constexpr duration stored_knowledge_delay = std::chrono::seconds{2};
 constexpr duration reload_time_max = std::chrono::seconds{30};
 
@@ -68,7 +70,8 @@ bool agent::restore(stored_knowledge stored, std::int64_t wall_clock_ms, instant
   if (!is_reload) withheld_until_ = now + stored_knowledge_delay;
   last_contact_ = now - age_of(stored.last_contact_ms);
   is_cut_off_ = stored.was_cut_off;
-  // As in `directory`, one machine that is missing proves nothing about the network.
+  // Suspect a partition only if there was one, or if at least two other machines were alive. As in `directory`, a
+  // single missing machine may simply have failed.
   const auto was_alive = [this](const machine_stamp& machine) {
     return machine.name != reported_.host->name && machine.hearing == hearing::heard;
   };
@@ -100,7 +103,8 @@ void agent::handle_session(const session_event& happened, instant now) {
   if (!replicas_.is_heard(link)) return;
   auto message = decode_to_agent(happened.content);
   if (message) return receive(link, *std::move(message), now);
-  // Stop reading from this replica, but keep reporting. While the session lasts, it treats the last report as current.
+  // Stop reading from this replica, but keep sending it reports: while the session lasts, the replica treats the
+  // agent's last report as current.
   replicas_.handle_unreadable(link);
   send({link}, unsubscribe{});
   closes_at_.emplace(now + session_retry_delay, link);
@@ -146,7 +150,7 @@ void agent::follow_source(instant now) {
   subscribed_ = replicas_.source();
   if (!subscribed_) return;
   if (has_changed) return send({*subscribed_}, mirror_.subscribe_again());
-  if (replicas_.is_source_cut_off()) return;  // that source would report a new topic's instances as critical
+  if (replicas_.is_source_cut_off()) return;  // a partitioned source would report a new topic's instances as critical
   auto changes = mirror_.poll_topic_changes();
   if (!changes.added.empty() || !changes.dropped.empty()) send({*subscribed_}, std::move(changes));
 }
@@ -154,7 +158,7 @@ void agent::follow_source(instant now) {
 void agent::note_contact(instant now) {
   if (replicas_.is_source_heard()) is_cut_off_ = replicas_.is_source_cut_off();
   const bool is_source_usable = replicas_.is_source_heard() && !is_cut_off_ && !replicas_.is_source_outdated();
-  // Stale data counts as stale until the new source has replaced it.
+  // After the agent has lost its source, its data stays stale until a new source has sent all of it again.
   const bool has_source = is_source_usable && (has_source_ || mirror_.is_current());
   if (has_source || has_source_) last_contact_ = replicas_.last_contact();
   if (std::exchange(has_source_, has_source) && !has_source) {
@@ -236,11 +240,11 @@ void agent::report() {
 }
 
 void agent::send_report(const std::vector<link_id>& links, machine_report changes) {
-  std::vector<link_id> recent;
-  std::vector<link_id> released;
-  for (const auto link : links) (replicas_.can_testify(link) ? recent : released).push_back(link);
-  if (!released.empty()) send(std::move(released), for_old_replica(changes));
-  send(std::move(recent), versioned_report{version_, std::move(changes)});
+  std::vector<link_id> new_peers;
+  std::vector<link_id> old_peers;
+  for (const auto link : links) (replicas_.can_testify(link) ? new_peers : old_peers).push_back(link);
+  if (!old_peers.empty()) send(std::move(old_peers), for_old_replica(changes));
+  send(std::move(new_peers), versioned_report{version_, std::move(changes)});
 }
 
 void agent::answer(const std::vector<std::pair<ticket, result<void>>>& answers, instant now) {
@@ -255,14 +259,15 @@ void agent::answer(const std::vector<std::pair<ticket, result<void>>>& answers, 
   while (!unconfirmed_.empty()) {
     const auto& [mark, waiting] = *unconfirmed_.begin();
     if (mark > marks_returned_ && now < waiting.deadline && replicas_.is_source_heard()) return;
-    marks_returned_ = std::max(marks_returned_, mark);  // the mark may have been lost with its source
+    // Stop waiting: the mark may have been lost when the source failed.
+    marks_returned_ = std::max(marks_returned_, mark);
     for (const auto caller : waiting.callers) ready_.answers.emplace_back(caller, result<void>{});
     unconfirmed_.erase(unconfirmed_.begin());
   }
 }
 
 void agent::publish() {
-  // The source has replaced the stored knowledge once all topics have come.
+  // Stop delaying lookups once the source has sent all topics, which replace the saved data.
   if (withheld_until_ != instant_never && has_source_ && mirror_.is_current() && mirror_.doubts().empty()) {
     withheld_until_ = instant_never;
   }

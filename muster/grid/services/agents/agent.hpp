@@ -22,10 +22,11 @@ namespace muster::agents {
 class agent {
  public:
   struct options {
-    catalog::host host{};  ///< without checks
+    catalog::host host{};  ///< the agent's machine, without checks
     config::service_settings services{};
     std::uint64_t seed{0};
-    bool follows_small_grids{true};  ///< subscribe to all services of a small grid, to know them even without a replica
+    /// In a small grid, subscribe to all services, so that the agent can answer for each while no replica is reachable.
+    bool follows_small_grids{true};
   };
 
   /// The driver performs the effects in the order of the members.
@@ -44,14 +45,14 @@ class agent {
   agent(const agent&) = delete;
   agent& operator=(const agent&) = delete;
 
-  /// Restores saved knowledge, from which the agent answers until a replica has sent newer data. Call it first. Returns
-  /// whether a reload has just saved that knowledge.
+  /// Restores the saved service data, from which the agent answers until a replica has sent newer data. Call it before
+  /// any other function. Returns true if the data was saved moments ago, for a reload of the agent.
   bool restore(stored_knowledge stored, std::int64_t wall_clock_ms, instant now);
-  /// For `stored_knowledge::ttls`.
+  /// Returns the remaining time of each TTL check, to be saved in `stored_knowledge::ttls`.
   [[nodiscard]] services::ttl_remainders ttls(instant now) const { return local_.ttls(now); }
   void handle_session(const session_event& happened, instant now);
-  /// See `local_services`. Also fails like `services::claims::check`. While the source answers promptly, an edit is
-  /// answered only when that replica shows it.
+  /// Applies a caller's edit of the local services; see `local_services`. Also fails like `services::claims::check`.
+  /// The answer waits briefly until the edit is visible at the *source*, the replica from which the agent reads.
   void handle_edit(ticket caller, catalog::service_edit edit, std::int64_t wall_clock_ms, instant now);
   [[nodiscard]] result<void> handle_definitions(std::vector<catalog::service_edit> edits, std::int64_t wall_clock_ms,
                                                 instant now);
@@ -62,19 +63,19 @@ class agent {
   void handle_server(const node_protocol::server_status& status) { mirror_.own().handle_server(status); }
   /// Subscribes to a topic that a caller reads. Repeat the call more often than `mirror::topic_life`.
   void handle_want(const std::string& topic, instant now) { mirror_.handle_want(topic, now); }
-  /// See `tunnel`.
+  /// Forwards an HTTP request to a replica; see `tunnel`.
   void handle_call(http_call call) { tunnel_.handle_call(std::move(call)); }
   void handle_cancel(std::uint64_t id) { tunnel_.handle_cancel(id); }
-  /// Passes the request to the source, if there is one.
+  /// Forwards a request to start an on-demand service to the source replica, if that replica is reachable.
   void handle_wake(const services::wake_request& wanted);
-  /// Tells the replicas that the agent stops.
+  /// Notifies the replicas that the agent is shutting down.
   void handle_stop();
 
   [[nodiscard]] ready poll_ready(std::int64_t wall_clock_ms, instant now);
   [[nodiscard]] instant next_deadline() const noexcept;
 
  private:
-  /// Edits that have succeeded, and that the source does not show yet.
+  /// Edits that have succeeded locally, but are not yet visible at the source replica.
   struct unconfirmed {
     instant deadline{};
     std::vector<ticket> callers{};
@@ -100,13 +101,13 @@ class agent {
   std::optional<link_id> subscribed_;
   std::shared_ptr<const grid_facts> facts_;
   catalog::hosted reported_;  ///< the state last reported to the connected replicas
-  machine_version version_;   ///< of `reported_`
+  machine_version version_;   ///< the version of `reported_`
   std::uint64_t marks_sent_{0};
   std::uint64_t marks_returned_{0};
-  std::map<std::uint64_t, unconfirmed> unconfirmed_;  ///< by the mark that they await
+  std::map<std::uint64_t, unconfirmed> unconfirmed_;  ///< by the number of the `sync_mark` that confirms them
   std::multimap<instant, link_id> closes_at_;         ///< when to close each rejected or unreadable session
   std::string logged_rejection_;
-  /// The source answers, is neither partitioned nor stale, and has replaced the agent's stale data.
+  /// True if the source replica responds, is neither partitioned nor stale, and has replaced the agent's stale data.
   bool has_source_{false};
   bool is_cut_off_{false};  ///< the last source that answered was partitioned
   instant last_contact_;

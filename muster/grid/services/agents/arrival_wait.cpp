@@ -7,9 +7,10 @@
 namespace muster::agents {
 namespace {
 
-/// An agent without a session tries again at least once a second.
+/// The wait ends when no agent has arrived for this long. An agent without a session retries at least once a second.
 constexpr duration arrival_gap_max = std::chrono::seconds{2};
-/// An expected agent gets more time, because it may be busy. The other agents wait only six seconds for the replica.
+/// How long to wait for an expected agent, which may be busy. This must be less than the six seconds that the other
+/// agents wait for the replica.
 constexpr duration expected_arrival_max = std::chrono::seconds{5};
 constexpr duration arrival_wait_max = std::chrono::seconds{15};
 

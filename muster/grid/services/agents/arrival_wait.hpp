@@ -7,8 +7,8 @@
 
 namespace muster::agents {
 
-/// Computes how long a starting replica waits for the agents that were alive before. An earlier answer would make
-/// proxies drop healthy instances.
+/// Computes how long a starting replica waits for the agents that were alive before. If the replica answered lookups
+/// earlier, its lists would be incomplete, and load balancers would drop healthy instances.
 class arrival_wait {
  public:
   /// By the time `from`, all agents are trying to connect. `expected` is only a hint: those agents may have died, and

@@ -8,7 +8,8 @@
 /// Turns the difference between two views into messages, and back. All of `after` is new if `before` is empty.
 namespace muster::agents {
 
-/// Adds to `machines` the name of each machine that the result concerns, perhaps more than once.
+/// Returns the changes of one topic between two views. Appends the name of each affected machine to `machines`,
+/// possibly more than once.
 [[nodiscard]] topic_update topic_difference(const std::string& topic, const services::view& before,
                                             const services::view& after, std::vector<std::string>& machines);
 [[nodiscard]] topic_update machine_difference(const std::string& machine, const services::view& before,

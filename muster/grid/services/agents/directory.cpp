@@ -8,10 +8,11 @@
 namespace muster::agents {
 namespace {
 
-/// Losses within this time count as simultaneous. The sessions' pings are not aligned, so one partition takes up to a
-/// second to silence them all.
+/// Agents that stop responding within this time count as failing together. Their pings are not synchronised, so the
+/// timeouts caused by one partition can be up to a second apart.
 constexpr duration loss_gap_max = std::chrono::seconds{2};
-/// After a partition, the other machines return one by one.
+/// How long the replica still counts as partitioned after the first machine has returned, because the others reconnect
+/// one by one.
 constexpr duration return_time_max = std::chrono::seconds{5};
 constexpr duration removal_retry_interval = std::chrono::seconds{1};
 
@@ -28,7 +29,7 @@ result<void> directory::handle_report(const std::string& agent, versioned_report
     return fail(errc::limit_exceeded, "this replica has reached its limit of {} agents", agents_max);
   }
   if (report.host) {
-    report.host->name = agent;  // its session has proved this name
+    report.host->name = agent;  // use the name that the session has verified
     report.host->role = std::max(report.host->role, catalog::host_role::agent);
     if (auto valid = check_rules(*report.host); !valid) return valid;
   }
@@ -107,7 +108,8 @@ void directory::handle_silence(const std::string& agent, bool is_silent, instant
   const auto found = agents_.find(agent);
   if (found == agents_.end()) return;
   auto& known = found->second;
-  // An agent that has announced its shutdown has not failed, even if the end of its session gets lost.
+  // An agent that has announced its shutdown has not failed, even if its pings time out before its session is seen to
+  // close.
   if (is_silent && known.is_leaving) return begin_grace(agent, known, now);
   set_silent(agent, known, is_silent, now);
   is_silent ? note_missed_pings(agent, now) : set_deadline(agent, known, instant_never);

@@ -21,7 +21,7 @@ namespace muster::agents {
 /// because each agent reports to every replica. Sans-IO, and owned by one strand.
 class directory {
  public:
-  /// After its session has closed, an agent has this long to come back before anything changes.
+  /// An agent whose session has closed has this long to reconnect before the replica treats it as failed or gone.
   static constexpr duration grace = std::chrono::seconds{5};
   static constexpr std::size_t agents_max = 20'000;
 
@@ -29,7 +29,8 @@ class directory {
   directory(duration remove_after, std::string own_name)
       : remove_after_{remove_after}, own_name_{std::move(own_name)} {}
 
-  /// An invalid instance is left out, with a warning. Fails if the whole report must be refused.
+  /// Applies an agent's report. An invalid instance is left out, with a warning. Fails if the whole report must be
+  /// refused.
   [[nodiscard]] result<void> handle_report(const std::string& agent, versioned_report received, instant now);
   void handle_farewell(const std::string& agent);
   void handle_silence(const std::string& agent, bool is_silent, instant now);
@@ -57,7 +58,7 @@ class directory {
 
  private:
   struct entry {
-    catalog::host host{};  ///< as reported
+    catalog::host host{};  ///< as the agent has reported it
     machine_version version{};
     bool has_session{true};
     bool is_silent{false};
@@ -65,7 +66,7 @@ class directory {
     instant deadline{instant_never};  ///< when the grace period ends, or a silent agent is removed
   };
 
-  /// Shows the agent again if it was removed while its session lasted.
+  /// Lists the agent again if it was removed for not responding while its session stayed open.
   void restore(const std::string& agent, instant now);
   void begin_grace(const std::string& agent, entry& known, instant now);
   void show_instances(const std::string& agent, machine_report report, catalog::hosted& shown);

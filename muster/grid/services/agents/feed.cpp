@@ -71,8 +71,8 @@ std::vector<outgoing> feed::poll_messages(const services::view& view, const dire
                                           const grid_facts& facts) {
   MUSTER_INVARIANT(view.index >= view_.index, "a replica's view only advances");
   const auto before = std::exchange(view_, view);
-  // Send testimonies first: an agent ignores topic updates about a machine in doubt until a testimony settles the
-  // doubt.
+  // Send the per-machine updates (`testimony`) first. While an agent is verifying a machine's state, it ignores topic
+  // updates about that machine, and only a `testimony` can end the verification.
   testify(before, reports);
   if (before.index != view.index) send_changes(before, reports);
   if (facts != facts_) send(subscribers_, facts_ = facts);
@@ -97,7 +97,8 @@ void feed::send_changes(const services::view& before, const directory& reports) 
     const auto found = followers_.find(topic);
     if (found != followers_.end()) send_topic(found->second, found->first, &before, reports);
   };
-  // The instances come first. A client that sees a new service in the list then finds its instances.
+  // Send the instances before the list of services, so that a client that sees a new service in the list also finds its
+  // instances.
   observation::for_each_changed(before.by_name, view_.by_name, send_if_followed);
   send_if_followed(everything, nullptr);
   if (!before.hosts.is_same_as(view_.hosts)) send_if_followed(all_hosts, nullptr);
@@ -117,11 +118,11 @@ void feed::send_topic(const link_set& links, const std::string& topic, const ser
       out.stamps.push_back(std::move(stamp));
     }
   }
-  std::vector<link_id> recent;
-  std::vector<link_id> released;
-  for (const auto link : links) (stamped_.contains(link) ? recent : released).push_back(link);
-  if (!released.empty()) messages_.push_back({std::move(released), encode(to_agent{out.update})});
-  if (!recent.empty()) messages_.push_back({std::move(recent), encode(to_agent{std::move(out)})});
+  std::vector<link_id> new_peers;
+  std::vector<link_id> old_peers;
+  for (const auto link : links) (stamped_.contains(link) ? new_peers : old_peers).push_back(link);
+  if (!old_peers.empty()) messages_.push_back({std::move(old_peers), encode(to_agent{out.update})});
+  if (!new_peers.empty()) messages_.push_back({std::move(new_peers), encode(to_agent{std::move(out)})});
 }
 
 void feed::testify(const services::view& before, const directory& reports) {

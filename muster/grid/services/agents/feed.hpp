@@ -21,7 +21,7 @@ class feed {
   /// Sends `stamped_update` on this link from now on. Call it when the agent has sent a `versioned_report`.
   void use_stamps(link_id link) { stamped_.insert(link); }
   [[nodiscard]] bool uses_stamps(link_id link) const { return stamped_.contains(link); }
-  /// The agent's session has ended.
+  /// Removes all subscriptions of a link. Call it when the agent's session has ended.
   void forget(link_id link);
 
   /// Returns the changes since the last call, followed by the answers to new messages. `view` must include `reports`.
@@ -32,13 +32,13 @@ class feed {
   using link_set = std::set<link_id>;
   struct inquiry {
     link_set followers;
-    link_set newcomers;  ///< these await the whole testimony
+    link_set newcomers;  ///< the links that have not received the machine's full state yet
     machine_stamp stamp;
   };
 
   void drop_topic(link_id link, const std::string& topic);
   void send_changes(const services::view& before, const directory& reports);
-  /// Sends the whole topic if `before` is null.
+  /// Sends the topic's changes since `before`, or its full state if `before` is null.
   void send_topic(const link_set& links, const std::string& topic, const services::view* before,
                   const directory& reports);
   void testify(const services::view& before, const directory& reports);

@@ -7,9 +7,11 @@
 namespace muster::agents {
 namespace {
 
-/// Limits the rate of censuses. Each goes to all agents, so one for each arriving agent would be too many.
+/// The minimum time between two `census` broadcasts. Each goes to all agents, so sending one for every agent that
+/// connects would cause too much traffic.
 constexpr duration census_interval = std::chrono::seconds{1};
-/// At each change of the master, replicas are outdated for a moment.
+/// How long a replica must stay stale before the agents are notified. Every change of the master makes the replicas
+/// stale for a moment.
 constexpr duration standing_delay = std::chrono::seconds{1};
 /// In a grid within these limits, it costs little to send each change to each agent.
 constexpr std::size_t small_grid_agents_max = 100;
@@ -37,7 +39,7 @@ void hub::handle_session(const session_event& happened, instant now) {
   const auto& agent = happened.peer;
   if (happened.what == data) sessions_.try_emplace(agent, session{happened.link, happened.version});
   const auto found = sessions_.find(agent);
-  if (found == sessions_.end()) return;  // a node that is no agent
+  if (found == sessions_.end()) return;  // the peer is a standalone node, not an agent
   auto& from = found->second;
   if (happened.what == closed) {
     if (!from.is_rejected) end_session(agent, from, now);
@@ -154,8 +156,8 @@ void hub::send_census(const census& current, instant now) {
     const attendance present{directory_.digest(), directory_.is_cut_off()};
     if (std::exchange(attendance_, present) != present) for_attendance = all_links();
   }
-  // A new agent gets the last broadcast values. Only changes to those are sent, so other values might never be
-  // corrected.
+  // A new agent gets the values that were last broadcast, not the current ones. Later broadcasts happen only when a
+  // value differs from the last one, so any other value might never be corrected.
   std::erase_if(for_attendance, [this](link_id link) { return !feed_.uses_stamps(link); });
   if (!for_attendance.empty()) ready_.messages.push_back({std::move(for_attendance), encode(attendance_)});
   if (!for_census.empty()) ready_.messages.push_back({std::move(for_census), encode(census_)});

@@ -34,15 +34,17 @@ class hub {
     std::vector<presence_change> presence;
   };
 
-  /// `own_name` is the replica's.
+  /// `own_name` is the name of this replica.
   explicit hub(const config::service_settings& settings, std::string own_name = {})
       : accepts_agents_{settings.accepts_agents}, directory_{settings.agent_remove_after, std::move(own_name)} {}
 
-  /// The replica begins to serve. It waits for agents to connect, unless it has just bootstrapped the grid. Until
-  /// `old_sessions_end` they may not have noticed that the replica's machine has lost power. See `arrival_wait`.
+  /// Call it when the replica begins to serve. Starts the wait for the agents to connect (`arrival_wait`), unless the
+  /// replica has just bootstrapped the grid. The wait begins no earlier than `old_sessions_end`, because until then
+  /// agents may not have noticed that the replica's machine has rebooted.
   void handle_serving(bool is_new_grid, instant now, instant old_sessions_end, std::set<std::string> expected);
   void handle_session(const session_event& happened, instant now);
-  /// The answer is sent after the changes that the next view shows, so its caller can read what it has written.
+  /// Queues the answer to a forwarded HTTP request. It is sent after the updates of the next view, so that the client
+  /// can read its own writes at the agent.
   void handle_answer(link_id link, http_answer answer) { answers_.emplace_back(link, std::move(answer)); }
   /// Sets whether this replica is stale; see `standing`. The agents are told only if it stays stale for a while.
   void handle_standing(bool is_outdated, instant now);
@@ -63,7 +65,7 @@ class hub {
 
   [[nodiscard]] result<void> receive(const std::string& agent, session& from, byte_view content, instant now);
   void end_session(const std::string& agent, const session& ended, instant now);
-  /// Also sends the `attendance`.
+  /// Sends the `census` and the `attendance` to new agents, and to all agents if they have changed.
   void send_census(const census& current, instant now);
   void send_standing(instant now);
   [[nodiscard]] bool has_urgent_news(bool knows_services) const;

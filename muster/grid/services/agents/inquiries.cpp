@@ -10,16 +10,18 @@
 namespace muster::agents {
 namespace {
 
-/// How long a replica needs to notice that it is partitioned. It loses the machines over a period of up to a second.
+/// How long a replica needs to notice that it is partitioned. The timeouts of its sessions can be up to a second apart.
 constexpr duration cut_off_notice_time = std::chrono::milliseconds{1500};
 constexpr duration witness_wait_max = std::chrono::seconds{6};
-/// No replica reports a dead incarnation as heard for this long. So a lower incarnation that lasts longer is alive, and
-/// its machine's clock was set back.
+/// How long a replica must report a lower incarnation as alive before the agent accepts it. No replica reports a dead
+/// process as alive for this long, so the machine's clock must have been set back.
 constexpr duration incarnation_proof_time = std::chrono::seconds{10};
-/// Digests may differ briefly: replicas notice an arrival or failure at different times, and report once a second.
+/// How long the replicas' digests must differ before the agent requests their lists of agents. Brief differences are
+/// normal: replicas notice an arrival or a failure at different times, and report only once a second.
 constexpr duration roll_call_delay = std::chrono::seconds{2};
 constexpr duration roll_call_delay_max = std::chrono::seconds{15};
-/// If the source lacks more machines than this, another replica is about to replace it.
+/// Limits how many machines are verified because the source does not list them. If the source lacks more, the agent
+/// will soon switch to another replica anyway.
 constexpr std::size_t doubts_from_rolls_max = 1024;
 
 }  // namespace
@@ -31,7 +33,7 @@ void inquiries::handle(link_id link, testimony given, instant now) {
   auto& statements = found->second.statements;
   auto& update = given.update;
   if (update.is_whole) statements[machine] = {.since = now};
-  if (!statements.contains(machine)) return;  // it belongs to an earlier inquiry
+  if (!statements.contains(machine)) return;  // this update belongs to an earlier inquiry
   auto& [picture, since, is_shown] = statements.at(machine);
   const auto before = std::exchange(picture.stamp, given.stamp);
   if (before.hearing != given.stamp.hearing || before.version.incarnation != given.stamp.version.incarnation) {
@@ -139,7 +141,8 @@ bool inquiries::accept_silence(const statement& of_source, bool is_only_witness,
   if (shown != nullptr && replicas_.is_source_doubted()) return false;
   if (told.hearing == hearing::silent && shown != nullptr) {
     if (replicas_.is_source_cut_off()) return false;
-    // The source's link to the machine may be broken, while the replicas that hear it are being reloaded.
+    // Wait for replicas that may still connect. Perhaps only the source's link to the machine is broken, and the
+    // replicas that can reach the machine are being reloaded.
     if (shown->hearing >= hearing::closed && !is_due(replicas_.witnesses_due_at(now), now)) return false;
     const bool may_be_cut_off = is_only_witness && replicas_.is_source_own();
     if (may_be_cut_off && !is_due(of_source.since + cut_off_notice_time, now)) return false;
@@ -148,11 +151,13 @@ bool inquiries::accept_silence(const statement& of_source, bool is_only_witness,
       return false;
     }
   }
-  // A source that has just started knows only the machines that reach it.
+  // Wait for another replica before removing the machine, because a source that has just started knows only the
+  // machines that can reach it.
   const bool is_doubtful = told.hearing == hearing::absent && shown != nullptr && shown->hearing >= hearing::closed;
   if (is_doubtful && replicas_.awaits_witness(now) && !is_due(of_source.since + witness_wait_max, now)) return false;
   mirror_.show(of_source.picture, /*is_from_source=*/true);
-  differences_.clear();  // a witness may hear the machine again before its digest has changed
+  // Compare the digests again, because a witness may have lost and regained the machine without a change of its digest.
+  differences_.clear();
   return true;
 }
 

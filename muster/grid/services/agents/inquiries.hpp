@@ -11,11 +11,11 @@
 
 namespace muster::agents {
 
-/// Settles the doubts of a `mirror`: checks with other replicas before a machine counts as failed. It asks each
-/// *witness*, a replica that could be the source, about the machines in doubt. It then shows the newest state from any
-/// witness that still hears the machine. Sans-IO, and owned by one strand.
+/// Checks with other replicas before an agent treats a machine as failed. A machine that is being verified in this way
+/// is *in doubt*; see `mirror`. This class queries each *witness*, a replica that could be the agent's source, and puts
+/// the newest state from any witness that still reaches the machine into the mirror. Sans-IO, and owned by one strand.
 ///
-/// A source sends nothing about a machine that it has removed or never heard. So if a witness and the source hear
+/// A source sends nothing about a machine that it has removed or never seen. So if a witness and the source reach
 /// different agents, both are asked for their *rolls*, the lists of those agents. The machines that the source lacks
 /// are then in doubt too.
 class inquiries {
@@ -33,16 +33,18 @@ class inquiries {
   using witness_list = std::map<link_id, std::uint64_t>;
   struct statement {
     machine_picture picture{};
-    instant since{};  ///< when the machine's hearing or incarnation last changed
+    instant since{};  ///< when the machine's liveness (`hearing`) or incarnation last changed
     bool is_shown{false};
   };
   struct witness {
     std::set<std::string> asked{};
     std::map<std::string, statement> statements{};
-    std::optional<std::set<std::string>> heard{};  ///< the witness's roll, kept until the source's roll arrives
+    /// The agents that this witness reaches; kept until the source's list arrives.
+    std::optional<std::set<std::string>> heard{};
   };
 
-  /// Returns whether the doubt is settled.
+  /// Chooses which replica's report about `machine` the mirror shows. Returns true if the source's report was accepted,
+  /// which ends the inquiry.
   [[nodiscard]] bool decide(const std::string& machine, const witness_list& present, instant now);
   [[nodiscard]] bool accept_silence(const statement& of_source, bool is_only_witness, instant now);
   [[nodiscard]] bool is_recent_enough(const statement& heard, instant now);

@@ -15,7 +15,7 @@ stored_knowledge knowledge::to_store(std::int64_t wall_clock_ms, instant now) co
   for (const auto& topic : topics) out.topics.push_back(topic.name);
   for (const auto& stamp : stamps) out.content.stamps.push_back(stamp.value);
   // Store only subscribed topics, because no source would update the other entries. Those belong to this agent, or to
-  // machines in doubt.
+  // machines whose state is being verified (see `mirror`).
   if (topics.get(everything) == nullptr) {
     for (const auto& service : picture.services.by_name) {
       if (topics.get(service.name) == nullptr) followed.by_name.erase(service.name);

@@ -9,7 +9,7 @@
 
 namespace muster::agents {
 
-/// Whether an agent can answer a read. From best to worst.
+/// Whether an agent has the data to answer a query. The values are ordered from best to worst.
 enum class coverage : std::uint8_t {
   known,
   awaited,  ///< a replica will send the data soon
@@ -21,7 +21,7 @@ struct knowledge {
   services::picture picture{};
   catalog::named_map<bool> topics{};          ///< the topics for which `picture` has all instances
   std::shared_ptr<const grid_facts> facts{};  ///< null until a replica has sent the facts and the outlines
-  bool has_source{false};                     ///< otherwise the picture is stale
+  bool has_source{false};                     ///< if false, `picture` is stale
   bool is_starting{true};                     ///< the agent has had no time yet to find a replica
   bool follows_everything{false};             ///< the agent stays subscribed to `everything`, even without callers
   instant last_contact{};  ///< the last contact with a source; valid only while `has_source` is false
@@ -32,7 +32,8 @@ struct knowledge {
   bool is_outdated{false};  ///< the source is stale, so a service that it lacks may still exist
 
   [[nodiscard]] coverage of_outlines() const noexcept { return coverage_if(facts != nullptr && !is_withheld); }
-  /// Without a replica, the agent's own instances of a service are better than no answer.
+  /// Whether the agent can answer a query about `topic`. If no replica is available but the agent has its own instances
+  /// of the service, the topic counts as known, because a partial answer is better than none.
   [[nodiscard]] coverage of_topic(std::string_view topic) const {
     if (is_withheld) return coverage::awaited;
     if (topics.get(everything) != nullptr || topics.get(topic) != nullptr) return coverage::known;

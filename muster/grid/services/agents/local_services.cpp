@@ -18,8 +18,8 @@ namespace {
 constexpr duration write_retry_delay = std::chrono::seconds{5};
 constexpr std::size_t waiting_callers_max = 65'536;
 
-// The agent's address may change, so it is not stored. `registration::caller` and `check_origin::address` tell instead
-// where a definition came from.
+// These markers record where a definition came from. They are stored in `registration::caller` and
+// `check_origin::address` in place of the agent's address, which may change.
 constexpr std::string_view from_caller = "caller";
 constexpr std::string_view from_file = "file";
 
@@ -124,7 +124,8 @@ local_services::batch* local_services::batch_for(const services::proposal& propo
   return nullptr;
 }
 
-/// Call this before each edit. Otherwise the result of a probe could reach a later check with the same id.
+/// Applies the monitor's pending results. Call it before each edit. Otherwise a probe's result could be applied to a
+/// newer check with the same id.
 void local_services::apply_proposals(std::int64_t wall_clock_ms, instant now) {
   auto effects = monitor_.poll_ready();
   for (const auto& proposed : effects.proposals) (void)apply(proposed, wall_clock_ms, now);
@@ -241,7 +242,7 @@ void local_services::begin_write(instant now) {
   being_stored_ = current_;
   writing_ = std::exchange(waiting_, {});
   if (!ready_.to_store.empty()) return;
-  // The edits have undone each other, or there were none.
+  // There is nothing to write: there were no edits, or they have cancelled each other out.
   being_stored_.reset();
   for (const auto caller : std::exchange(writing_, {}).callers) ready_.answers.emplace_back(caller, result<void>{});
 }
@@ -270,7 +271,8 @@ void local_services::handle_machine(machine_state state) {
 
 void local_services::show_host() {
   auto host = own_;
-  // The replicas refuse a host with two checks of one id, or with too many.
+  // Adds a critical check to the host. It replaces another check if necessary, because replicas reject a host with
+  // duplicate check ids or too many checks.
   const auto add_failure = [&](catalog::check_definition check) {
     std::erase_if(host.checks, [&](const auto& other) { return other.definition.id == check.id; });
     if (host.checks.size() >= catalog::machine_checks_max) host.checks.resize(catalog::machine_checks_max - 1);

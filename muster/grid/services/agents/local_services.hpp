@@ -45,15 +45,16 @@ class local_services {
   struct ready {
     std::vector<event> events;
     std::vector<services::probe> probes;
-    /// The driver stores them atomically, and then calls `handle_stored`.
+    /// The driver stores these changes atomically, and then calls `handle_stored`.
     std::vector<stored_change> to_store;
     std::vector<std::pair<ticket, result<void>>> answers;
   };
 
-  /// `own` has no checks.
+  /// `own` describes the agent's machine, and must have no checks.
   local_services(catalog::host own, config::service_settings settings, const stored_services& found, instant now);
 
-  /// The edit's checks must have their origins. Fails like `catalog::apply_at_agent`, or with the disk's error.
+  /// Applies a caller's edit. The `origin` of each of its checks must be set. Fails like `catalog::apply_at_agent`, or
+  /// with the disk's error.
   void handle_edit(ticket caller, catalog::service_edit edit, std::int64_t wall_clock_ms, instant now);
   /// Replaces all definitions from files, or fails and changes nothing. Each edit registers an instance or a check.
   [[nodiscard]] result<void> handle_definitions(std::vector<catalog::service_edit> edits, std::int64_t wall_clock_ms,
@@ -78,7 +79,8 @@ class local_services {
   /// The edits that one write stores.
   struct batch {
     std::vector<ticket> callers;
-    /// By id, each edited instance as it was before. Null if it did not exist.
+    /// The previous state of each edited instance, by id, for a rollback. A value is null if the instance did not
+    /// exist.
     std::map<std::string, std::shared_ptr<const catalog::registration>> before;
     /// The latest definitions from files, if any came since the previous write began.
     std::optional<definitions> defined;
@@ -102,7 +104,7 @@ class local_services {
   std::optional<catalog::state> being_stored_;
   batch writing_;
   batch waiting_;
-  instant retry_at_{};  ///< after a failed write
+  instant retry_at_{};  ///< when to retry after a failed write
   bool has_disk_failed_{false};
   catalog::state shown_state_;
   catalog::hosted shown_;

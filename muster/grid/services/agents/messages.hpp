@@ -19,8 +19,8 @@ namespace muster::agents {
 using node_protocol::link_id;
 using node_protocol::session_event;
 
-/// A *topic* is what an agent subscribes to: usually a service's name in lower case. This one has all services and
-/// hosts.
+/// A *topic* is what an agent subscribes to: usually a service's name in lower case. The empty topic covers all
+/// services and hosts.
 inline constexpr std::string_view everything{};
 /// The topic of the hosts without their instances. No service has this name.
 inline constexpr std::string_view all_hosts{"\n"};
@@ -29,24 +29,26 @@ inline constexpr std::size_t topic_bytes_max = 1024;
 
 // --- From an agent to every replica ---
 
-/// The first report of a session is whole, and the later ones carry changes.
+/// An agent's report of its host and instances. The first report of a session has the full state, and later reports
+/// have only the changes.
 struct machine_report {
   bool is_whole{false};
-  std::optional<catalog::host> host{};  ///< if it has changed
+  std::optional<catalog::host> host{};  ///< set only if the host has changed
   std::vector<catalog::registration> changed{};
   std::vector<std::string> removed{};
 };
 
-/// Orders the states of one machine. An agent of 0.3.0 has only the version 0.
+/// The version of a machine's reported state, for comparing reports by age. An agent of release 0.3.0 always has the
+/// version 0.
 struct machine_version {
-  std::uint64_t incarnation{0};  ///< follows the wall clock at the agent's start, so it nearly always rises
+  std::uint64_t incarnation{0};  ///< derived from the wall clock at the agent's start, so it almost always rises
   std::uint64_t counter{0};
 
   friend auto operator<=>(const machine_version&, const machine_version&) = default;
 };
 
-/// Replaces `machine_report` from `version_with_witnesses` on. The replica then sends `stamped_update` instead of
-/// `topic_update`, and its `attendance`.
+/// A `machine_report` with its version, used since the protocol version `version_with_witnesses`. A replica that
+/// receives one sends this agent `stamped_update` instead of `topic_update`, and also sends it `attendance`.
 struct versioned_report {
   machine_version version{};
   machine_report report{};
@@ -59,7 +61,7 @@ struct change_inquiries {
   std::vector<std::string> added{};
 };
 
-/// Asks which agents the replica hears. The replica answers with its `roll`.
+/// Requests the names of the agents that the replica considers alive. The replica answers with a `roll`.
 struct roll_call {};
 
 /// Announces a graceful shutdown. Unless the agent returns soon, its instances are removed instead of turning critical.
@@ -67,7 +69,8 @@ struct farewell {};
 
 // --- From an agent to its *source*, the one replica from which it reads ---
 
-/// The replica answers with the outlines, the facts and each topic, and then sends their changes.
+/// Makes the replica the agent's source. The replica sends the service outlines, the `grid_facts` and the full state of
+/// each topic, and afterwards their changes.
 struct subscribe {
   std::vector<std::string> topics{};
 };
@@ -92,7 +95,7 @@ struct http_call {
   std::string address{};
   std::string granted{};  ///< the right that the agent gives this caller without a token
 };
-/// The client of a stream has gone.
+/// Cancels an `http_call`, for example because the client of a stream has disconnected.
 struct http_cancel {
   std::uint64_t id{0};
 };
@@ -112,19 +115,19 @@ struct census {
   std::uint64_t agents_heard{0};
   bool knows_services{false};
   bool knows_master{false};
-  bool is_small{false};  ///< the grid is so small that each agent may follow `everything`
+  bool is_small{false};  ///< the grid is so small that each agent may subscribe to `everything`
 
   friend bool operator==(const census&, const census&) = default;
 };
 
-/// Tells the agent whether the replica is stale, which the agent's node may not know. Needs `version_with_standing`.
+/// Notifies the agent whether the replica is stale, which the agent's node may not know. Needs `version_with_standing`.
 struct standing {
   bool is_outdated{false};  ///< see `replication::replica::is_outdated`
 };
 
 struct attendance {
-  /// The XOR of the name hashes of all agents that the replica hears. So the XOR of two replicas' digests does not
-  /// change when both gain or lose the same agent.
+  /// The XOR of the name hashes of all agents that the replica considers alive. So the XOR of two replicas' digests
+  /// does not change when both gain or lose the same agent.
   std::uint64_t digest{0};
   bool is_cut_off{false};  ///< see `directory::is_cut_off`
 
@@ -142,7 +145,7 @@ struct grid_facts {
   std::string leader{};
   std::vector<std::string> peers{};
   std::vector<catalog::access_token> tokens{};
-  std::vector<std::string> arbiter_endpoints{};  ///< URLs
+  std::vector<std::string> arbiter_endpoints{};  ///< the arbiter's URLs
 
   friend bool operator==(const grid_facts&, const grid_facts&) = default;
 };
@@ -174,7 +177,7 @@ struct topic_update {
   std::vector<catalog::host> owners{};
   std::vector<shown_instance> changed{};
   std::vector<removed_instance> removed{};
-  // Only for `everything` and `all_hosts`:
+  // The next two fields are used only for the topics `everything` and `all_hosts`.
   std::vector<catalog::host> changed_hosts{};
   std::vector<std::string> removed_hosts{};
 };
@@ -183,7 +186,8 @@ struct topic_update {
 enum class hearing : std::uint8_t {
   absent,
   silent,
-  closed,  ///< its session has just ended; its registered instances still pass, but not its deployed ones
+  /// The agent's session has just ended; its registered instances still pass, but its deployed instances do not.
+  closed,
   heard,
 };
 
@@ -198,7 +202,7 @@ struct machine_stamp {
 
 struct stamped_update {
   topic_update update{};
-  std::vector<machine_stamp> stamps{};  ///< of the machines that the update concerns, except the absent ones
+  std::vector<machine_stamp> stamps{};  ///< one for each machine in the update, except those unknown to the replica
 };
 
 /// A replica's view of one machine, in answer to `change_inquiries`. It is sent before the topic updates for the same
@@ -214,7 +218,7 @@ struct http_header {
 };
 struct http_answer {
   std::uint64_t id{0};
-  bool is_event{false};  ///< `body` is one event of a stream, which goes on
+  bool is_event{false};  ///< `body` is one event of a stream, and more answers follow
   std::uint16_t status{200};
   std::string content_type{};
   std::string body{};
@@ -231,7 +235,7 @@ struct stored_knowledge {
   std::int64_t last_contact_ms{0};
   bool is_handed_over{false};  ///< saved by a reload, so the data is still current
   bool was_cut_off{false};
-  std::map<std::string, std::int64_t> ttls{};  ///< the `services::ttl_remainders` of a reload
+  std::map<std::string, std::int64_t> ttls{};  ///< each TTL check's remaining milliseconds; saved only for a reload
   std::optional<grid_facts> facts{};           ///< empty if the agent has never reached a replica
   outline_update outlines{};
   std::vector<std::string> topics{};
@@ -252,7 +256,8 @@ struct outgoing {
 [[nodiscard]] result<to_agent> decode_to_agent(byte_view input);
 [[nodiscard]] result<stored_knowledge> decode_stored_knowledge(byte_view input);
 
-/// Every release must compute the same hash.
+/// Hashes an agent's name. Every release must compute the same value, because digests from different replicas are
+/// compared.
 [[nodiscard]] std::uint64_t hash_of_name(std::string_view name);
 
 /// Returns the host with a new check `serfHealth`, from which Consul's clients learn whether an agent is alive.

@@ -87,7 +87,7 @@ subscribe mirror::subscribe_again() {
 
 void mirror::handle(const outline_update& update) {
   has_current_outlines_ |= update.is_whole;
-  if (!has_current_outlines_) return;  // it belongs to an earlier subscription at the same replica
+  if (!has_current_outlines_) return;  // this update belongs to an earlier subscription at the same replica
   const auto claims_before = view().claims.names;
   std::set<std::string> gone{update.removed.begin(), update.removed.end()};
   if (update.is_whole) {
@@ -131,23 +131,24 @@ void mirror::handle(stamped_update received) {
   std::set<std::string_view> stamped;
   for (const auto& stamp : received.stamps) {
     stamped.insert(stamp.name);
-    weigh(stamp);
+    check_stamp(stamp);
   }
   apply(std::move(received.update), &stamped);
   for (const auto& machine : std::exchange(new_doubts_, {})) doubt(machine);
 }
 
-void mirror::weigh(const machine_stamp& told) {
+void mirror::check_stamp(const machine_stamp& told) {
   if (told.name == own_.name() || doubts_.contains(told.name)) return;
   const auto* shown = stamps_.get(told.name);
   if (shown != nullptr && (told.version < shown->version || told.hearing < shown->hearing)) return doubt(told.name);
-  // Critical instances are better than none while the other replicas are asked.
+  // A new machine that is not responding is put in doubt only after this update has been applied. Its instances then
+  // appear as critical, rather than not at all, while the other replicas are queried.
   if (shown == nullptr && told.hearing != hearing::heard) new_doubts_.insert(told.name);
   stamps_.put(told.name, told);
   unused_stamps_.erase(told.name);
 }
 
-bool mirror::believes(std::string_view machine, const std::set<std::string_view>* stamped) {
+bool mirror::accepts_machine(std::string_view machine, const std::set<std::string_view>* stamped) {
   const bool has_vanished = stamped != nullptr && !stamped->contains(machine) && stamps_.get(machine) != nullptr;
   if (has_vanished) doubt(std::string{machine});
   return !doubts_.contains(machine);
@@ -161,17 +162,17 @@ void mirror::apply(topic_update update, const std::set<std::string_view>* stampe
   for (auto& [service, key] : update.removed) gone.emplace(std::move(service), std::move(key));
   for (auto& [at, one] : take_instances(update)) {
     const auto* shown = view().find(at);
-    if (believes(one.machine(), stamped)) {
+    if (accepts_machine(one.machine(), stamped)) {
       gone.erase(at);
       put(at, std::move(one));
     } else if (shown != nullptr && shown->machine() != one.machine()) {
       gone.erase(at);
-      erase(at);  // it has moved to the machine that is in doubt
+      erase(at);  // the instance has moved to a machine whose state is being verified
     }
   }
   for (const auto& at : gone) {
     const auto* shown = view().find(at);
-    if (shown != nullptr && believes(shown->machine(), stamped)) erase(at);
+    if (shown != nullptr && accepts_machine(shown->machine(), stamped)) erase(at);
   }
   update_hosts(update, stamped);
 }
@@ -186,13 +187,13 @@ void mirror::update_hosts(topic_update& update, const std::set<std::string_view>
   for (auto& host : update.changed_hosts) {
     const auto key = in_lower_case(host.name);
     gone.erase(key);
-    if (key == own_key || !believes(host.name, stamped)) continue;
+    if (key == own_key || !accepts_machine(host.name, stamped)) continue;
     editor_.set_host(key, std::make_shared<const catalog::host>(std::move(host)));
   }
   gone.erase(own_key);
   for (const auto& key : gone) {
     const auto* shown = view().find_host(key);
-    if (shown != nullptr && believes(shown->name, stamped)) editor_.set_host(key, nullptr);
+    if (shown != nullptr && accepts_machine(shown->name, stamped)) editor_.set_host(key, nullptr);
   }
 }
 
@@ -207,8 +208,10 @@ bool mirror::show(const machine_picture& picture, bool is_from_source) {
   MUSTER_INVARIANT(doubts_.contains(machine), "only the source shows a machine that is not in doubt");
   bool is_whole = true;
   for (const auto& [at, one] : picture.instances) {
-    if (is_from_source && !knows(at.first)) continue;  // the doubt is about to be settled
-    // Replicas may disagree for a moment about where a server is deployed.
+    // Skip unsubscribed topics, because `settle` would remove them again.
+    if (is_from_source && !knows(at.first)) continue;
+    // Only the source may replace an instance of another machine, because replicas may briefly disagree about where a
+    // server is deployed.
     const auto* shown = view().find(at);
     const bool is_free = is_from_source || shown == nullptr || shown->machine() == machine;
     if (is_free) put(at, one);

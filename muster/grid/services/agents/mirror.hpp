@@ -21,11 +21,12 @@ struct machine_picture {
   std::map<services::place, services::instance> instances{};
 };
 
-/// An agent's copy of the part of the view that its callers have asked for. It has indices of its own, which change
-/// only when the content does, so a watcher does not notice a new source. Sans-IO, and owned by one strand.
+/// An agent's copy of the part of the view that its callers have asked for. It has its own indices, which change only
+/// when the content does, so a watcher does not notice a new source. Sans-IO, and owned by one strand.
 ///
-/// A machine is *in doubt* once the source calls it silent, or shows an older state of it than the mirror does. The
-/// mirror then ignores what the source's topics say of that machine, until `inquiries` has settled the doubt.
+/// A machine is *in doubt* once the source reports it as unresponsive, or reports an older state than the mirror has.
+/// The mirror then ignores the source's topic updates about that machine, until `inquiries` has verified its state with
+/// the other replicas.
 class mirror {
  public:
   /// How long a topic stays subscribed after its last read. This is longer than any blocking query.
@@ -40,7 +41,8 @@ class mirror {
   void handle_want(const std::string& topic, instant now);
   void handle(const outline_update& update);
   void handle(stamped_update received);
-  /// Applies an update from a replica of 0.3.0. It has no stamps, so it is never doubted.
+  /// Applies an update from a replica of release 0.3.0. Such an update has no machine versions (stamps), so it is
+  /// accepted without verification.
   void handle(topic_update update);
   void drop_unwanted(instant now);
 
@@ -51,36 +53,39 @@ class mirror {
 
   void doubt(const std::string& machine);
   [[nodiscard]] const std::set<std::string, std::less<>>& doubts() const noexcept { return doubts_; }
-  /// Shows a machine that is in doubt with all its instances, also those of topics that no caller wants. Returns
-  /// false if another machine still has one of their places.
+  /// Puts one replica's report about a machine in doubt into the view. A witness's report includes the instances of
+  /// unsubscribed topics. Returns false if an instance was skipped because the view still lists it on another machine.
   bool show(const machine_picture& picture, bool is_from_source);
   /// Keeps the instances of a machine that is in doubt, and makes them critical.
   void show_as_silent(const std::string& machine);
-  /// Ends the doubt, so that the source's updates apply again. The last `show` must have had the source's picture.
+  /// Ends the verification of a machine, so that the source's updates about it apply again. The last call of `show`
+  /// must have passed the source's report.
   void settle(const std::string& machine);
 
   [[nodiscard]] own_instances& own() noexcept { return own_; }
   [[nodiscard]] const services::view& view() const noexcept { return editor_.current(); }
-  /// The topics of which the view has all instances. The values mean nothing.
+  /// The set of topics for which the view has all instances. Only the map's keys are used.
   [[nodiscard]] const catalog::named_map<bool>& known_topics() const noexcept { return known_; }
   /// Whether the source has sent the outlines and all topics.
   [[nodiscard]] bool is_current() const;
-  /// The newest state that the view has shown of each other agent.
+  /// For each other agent, the liveness and version of the newest state that has been in the view.
   [[nodiscard]] const catalog::named_map<machine_stamp>& stamps() const noexcept { return stamps_; }
 
  private:
   struct topic_state {
     instant wanted_at{};
-    bool is_current{false};  ///< the current source has sent all of it
+    bool is_current{false};  ///< the current source has sent the topic's full state
   };
 
   void set_outline(std::string_view name, const services::outline* next);
-  /// Whether the source's update applies to the topic.
+  /// Whether to apply an update: its topic must be subscribed, and the current source must have sent the topic's full
+  /// state.
   [[nodiscard]] bool accepts(const topic_update& update);
-  void weigh(const machine_stamp& told);
+  void check_stamp(const machine_stamp& told);
   void apply(topic_update update, const std::set<std::string_view>* stamped);
-  /// Whether the update counts for the machine. A machine without a stamp is absent at the source.
-  [[nodiscard]] bool believes(std::string_view machine, const std::set<std::string_view>* stamped);
+  /// Whether to accept the update's data about `machine`. If a known machine is missing from `stamped`, the source no
+  /// longer knows it, and it is put in doubt.
+  [[nodiscard]] bool accepts_machine(std::string_view machine, const std::set<std::string_view>* stamped);
   void update_hosts(topic_update& update, const std::set<std::string_view>* stamped);
   void put(const services::place& at, services::instance one);
   void erase(const services::place& at);

@@ -36,7 +36,7 @@ void own_instances::show_registered(const catalog::hosted* before) {
     const auto at = next ? place_of(*next, next->id()) : services::place{};
     if (old_one && place_of(*old_one, old_one->id()) != at) editor_.erase(place_of(*old_one, old_one->id()));
     if (!next) return;
-    // The replicas exclude such an instance too.
+    // Hide an instance whose name is reserved for a deployed service, as the replicas do.
     if (!editor_.current().claims.check(*next->record)) return editor_.erase(at);
     editor_.put(at, *std::move(next), no_time);
   });
@@ -99,13 +99,15 @@ void own_instances::show_told(const services::place& at, const services::instanc
     moved.instance.address = own_.host->address;
     one.record = std::make_shared<const catalog::registration>(std::move(moved));
   }
-  // A replica that hears this machine knows better why an instance does not pass, and whether it can be woken.
+  // If the replica is in contact with this machine, keep its verdict for an instance that is not passing. The replica
+  // knows the reason, and whether the instance can be started on demand.
   const bool is_informed = has_source_ && is_shown_as_heard(told.host.get());
   const auto found = servers_.find(told.server);
   if (found != servers_.end() && (!is_informed || told.verdict.status == health::passing)) {
     const auto& status = found->second;
     const auto* shown = editor_.find(at);
-    // After a reload the node has yet to check the processes that it has adopted.
+    // Keep a passing instance passing while it awaits a check. This happens after a reload, until the node has checked
+    // the processes that it has adopted.
     auto judged = status;
     judged.condition.awaits_check &= (shown != nullptr ? *shown : told).verdict.status != health::passing;
     one = as_reported(std::move(one), judged);

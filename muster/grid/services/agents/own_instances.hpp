@@ -14,20 +14,21 @@ namespace muster::agents {
 /// The part of an agent's view that shows its own machine, and stays correct without any replica. Sans-IO, and owned by
 /// one strand.
 ///
-/// Registered instances come from the agent. A replica *tells* which instances are deployed here, and the agent's node
-/// knows whether they run.
+/// Registered instances come from the agent. A replica reports which instances are deployed here (the *told*
+/// instances), and the agent's node knows whether they run.
 class own_instances {
  public:
   own_instances(services::view_editor& editor, const catalog::hosted& local);
 
   void handle_local(const catalog::hosted& local);
-  /// The claims of the view have changed.
+  /// Call it when the reserved service names have changed. It hides or shows the registered instances accordingly.
   void handle_claims() { show_registered(/*before=*/nullptr); }
   /// Adds an instance that the source lists on this machine. Ignores registered instances, which the agent knows
   /// itself.
   void handle_told(const services::place& at, services::instance told);
   void handle_untold(const services::place& at);
-  /// Removes an instance that the source does not list. If the source is stale, keeps it while the node has its server.
+  /// Removes an instance that the source does not list. If the source is stale, the instance stays as long as its
+  /// server is installed on this node.
   void handle_missing(const services::place& at);
   void handle_server(const node_protocol::server_status& status);
   void handle_source(bool has_source, bool is_outdated);
@@ -49,7 +50,8 @@ class own_instances {
   bool is_source_outdated_{false};
 };
 
-/// Only replicas show an instance's history, so an agent has no use for the time of a change.
+/// The placeholder for the time of a status change. An agent needs no real time, because only replicas show an
+/// instance's history.
 inline constexpr std::int64_t no_time = 0;
 
 }  // namespace muster::agents

@@ -8,17 +8,18 @@ namespace muster::agents {
 namespace {
 
 constexpr std::uint8_t roster_format = 1;
-/// Counts present and lost agents. Machines that get a new name after each crash must not exhaust the memory.
+/// The limit for present and lost agents together. Without it, machines that get a new name after each crash would
+/// exhaust the memory.
 constexpr std::size_t roster_size_max = 40'000;
-/// How long after its start a replica adopts lost agents from its peers. They need time to notice an agent that died
-/// around that start.
+/// How long after its start a replica adopts lost agents from its peers. The peers need some time to notice an agent
+/// that died at about the time of that start.
 constexpr std::int64_t peer_adoption_period_ms = 60'000;
 constexpr std::int64_t sweep_interval_ms = 1000;
 
 }  // namespace
 
-// The format is a byte with its number, the time of writing, the number of agents, and for each its name and the time
-// of its loss, or 0.
+// The stored format is: a version byte, the time of writing, the number of agents, and then each agent's name and the
+// time when it was lost (0 if it is present).
 roster::roster(duration forget_after, byte_view stored, std::int64_t now_ms)
     : forget_after_ms_{forget_after / std::chrono::milliseconds{1}}, started_ms_{now_ms} {
   byte_reader in{stored};
@@ -95,7 +96,7 @@ void roster::forget(const std::string& agent, std::int64_t now_ms) {
 }
 
 void roster::handle_tick(std::int64_t now_ms) {
-  // The wall clock may have been set back.
+  // Sweep once per interval. The second condition makes a sweep run immediately if the wall clock was set back.
   if (now_ms < next_sweep_ms_ && next_sweep_ms_ <= now_ms + sweep_interval_ms) return;
   next_sweep_ms_ = now_ms + sweep_interval_ms;
   const auto is_old = [&](std::int64_t time_ms) { return now_ms - time_ms >= forget_after_ms_; };

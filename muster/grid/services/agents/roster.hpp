@@ -20,7 +20,7 @@ struct presence_change {
   agents::presence presence{};
 };
 
-/// By name: when each agent was lost, by the wall clock in ms.
+/// Maps the name of each lost agent to the wall-clock time, in ms, at which it was lost.
 using lost_agents = catalog::named_map<std::int64_t>;
 
 /// What a replica tells the other replicas about its roster.
@@ -44,7 +44,8 @@ class roster {
   roster(duration forget_after, byte_view stored, std::int64_t now_ms);
 
   void handle(const presence_change& change, std::int64_t now_ms);
-  /// The replica has waited for the agents. The stored ones that it has not heard are lost.
+  /// Call it when the replica has stopped waiting for agents to connect. Marks the stored agents that have not
+  /// connected as lost.
   void handle_wait_over(std::int64_t now_ms);
   void handle_peer(const roster_summary& peer, std::int64_t now_ms);
   /// Forgets an agent at an operator's request. The other replicas learn of it from the `summary`.
@@ -71,7 +72,8 @@ class roster {
   lost_agents lost_;
   /// The agents in `present_` or `lost_` that are known only from the stored roster.
   std::set<std::string> only_stored_;
-  std::vector<std::pair<std::string, std::int64_t>> forgotten_;  ///< with the time; the newest is last
+  /// Each forgotten agent, with the time when it was forgotten; the newest is last.
+  std::vector<std::pair<std::string, std::int64_t>> forgotten_;
   std::int64_t next_sweep_ms_{0};
   std::uint64_t version_{1};
 };

@@ -9,16 +9,19 @@
 namespace muster::agents {
 namespace {
 
-/// How long a returning replica may not be the source. After a partition, it considers the other agents dead. They
-/// reconnect within a second or two, and each rise of its agent count extends the probation.
+/// How long a replica that has reconnected may not be the source. Right after a partition, it still considers the other
+/// agents dead. They reconnect within a second or two, so each rise of the replica's agent count extends this
+/// probation.
 constexpr duration probation = std::chrono::seconds{2};
 constexpr duration probation_max = std::chrono::seconds{5};
-/// The replicas notice an agent's failure at slightly different times. That must not make all agents switch sources.
+/// How long another replica must be better before the agent switches to it. Replicas notice an agent's failure at
+/// slightly different times, and that must not make all agents switch.
 constexpr duration switch_delay = std::chrono::seconds{3};
 constexpr duration new_source_time = std::chrono::seconds{6};
 constexpr duration reload_return_time = std::chrono::seconds{5};
 constexpr duration replica_start_time = std::chrono::seconds{6};
-/// An agent that starts opens its sessions together, but one replica answers first.
+/// How long to wait for more sessions after one has opened. A starting agent connects to all replicas at once, but they
+/// do not answer at the same time.
 constexpr duration session_gap_max = std::chrono::seconds{1};
 
 }  // namespace
@@ -41,7 +44,7 @@ void source_choice::handle_responsive(link_id link, instant now) {
 void source_choice::begin_probation(link_id link, instant now) {
   auto& one = replicas_.at(link);
   one.returned_at = now;
-  if (!has_had_source_) return;  // any answer is better than none
+  if (!has_had_source_) return;  // no probation for the first source: any data is better than none
   one.trusted_from = now + probation;
   if (source_ == link) source_.reset();
 }
@@ -49,7 +52,7 @@ void source_choice::begin_probation(link_id link, instant now) {
 void source_choice::handle_census(link_id link, const census& counted, instant now) {
   auto& one = replicas_.at(link);
   if (!counted.knows_services) {
-    one.trusted_from = {};  // it has just started, and waits for the agents itself
+    one.trusted_from = {};  // no probation: the replica has just started, and waits for the agents anyway
   } else if (now < one.trusted_from && counted.agents_heard > one.counted.agents_heard) {
     one.trusted_from = std::min(now + probation, one.returned_at + probation_max);
   }
@@ -69,7 +72,7 @@ bool source_choice::can_serve(const replica& one, instant now) const {
 
 bool source_choice::advance(instant now) {
   const auto best = std::ranges::max_element(replicas_, {}, [&](const auto& entry) {
-    return std::tuple{can_serve(entry.second, now), entry.second.merit(), entry.second.lot};
+    return std::tuple{can_serve(entry.second, now), entry.second.merit(), entry.second.tie_breaker};
   });
   const bool has_choice = best != replicas_.end() && can_serve(best->second, now);
   const bool may_stay = source_ && can_serve(replicas_.at(*source_), now);
@@ -84,7 +87,8 @@ bool source_choice::advance(instant now) {
   }
   is_source_heard_ = has_choice;
   MUSTER_INVARIANT(!is_source_heard_ || source_, "an agent that has a choice has a source");
-  // After a partition, the other machines return one by one.
+  // Once another machine has connected to the agent's own replica, stop assuming a partition. If that replica was
+  // already the source, wait a little, because the machines reconnect one by one.
   const bool is_own_in_company = is_source_own() && replicas_.at(*source_).counted.agents_heard > 1;
   if (is_own_in_company && is_source_doubted()) {
     lone_doubt_ends_at_ = std::min(lone_doubt_ends_at_, switches ? now : now + probation_max);

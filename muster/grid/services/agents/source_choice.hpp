@@ -10,17 +10,18 @@
 
 namespace muster::agents {
 
-/// Chooses an agent's *source* among the replicas with which it has sessions. Any replica will do, but one that is not
-/// outdated is better, and one that hears more agents is on the better side of a partition. Sans-IO, and owned by one
-/// strand.
+/// Chooses an agent's *source*, the connected replica from which it reads. Any replica can be the source. An up-to-date
+/// replica is preferred, and then the one that reaches the most agents, because it is on the larger side of a
+/// partition. Sans-IO, and owned by one strand.
 class source_choice {
  public:
-  /// Among equals the agent prefers the replica named `own_name`. `seed` spreads the agents over the others.
+  /// Among equally good replicas, the agent prefers the one named `own_name`. Otherwise `seed` breaks the tie, which
+  /// spreads the agents over the replicas.
   source_choice(std::string own_name, std::uint64_t seed, instant now)
       : own_name_{std::move(own_name)}, seed_{seed}, last_contact_{now} {}
 
-  /// Treats the agent's own replica as partitioned until it hears another machine, or until `end`. A replica that has
-  /// just started cannot detect a partition itself.
+  /// Treats the agent's own replica as partitioned until another machine connects to it, or until `end`. A replica that
+  /// has just started cannot detect a partition itself.
   void doubt_lone_replica(instant end) { lone_doubt_ends_at_ = end; }
   /// `can_testify` means that the replica's protocol version is at least `version_with_witnesses`.
   void handle_opened(link_id link, const std::string& replica_name, bool can_testify, instant now);
@@ -35,31 +36,33 @@ class source_choice {
   /// The agent has failed to decode a message, so it cannot read from this replica any more.
   void handle_unreadable(link_id link) { replicas_.at(link).is_readable = false; }
   void handle_closed(link_id link, instant now);
-  /// Returns whether the source has changed.
+  /// Chooses the source anew. Returns whether it has changed.
   bool advance(instant now);
 
   [[nodiscard]] bool has(link_id link) const { return replicas_.contains(link); }
-  /// False for an unreadable replica.
+  /// Whether the replica is connected and responding, and the agent can decode its messages.
   [[nodiscard]] bool is_heard(link_id link) const;
   [[nodiscard]] std::vector<link_id> links() const;
   [[nodiscard]] bool can_testify(link_id link) const { return replicas_.at(link).can_testify; }
-  /// The replicas that could be the source, and can testify, with the digests of their attendance.
+  /// Returns the *witnesses*: the replicas that could be the source and are new enough to answer inquiries about
+  /// machines. Each value is the replica's `attendance::digest`.
   [[nodiscard]] std::map<link_id, std::uint64_t> witnesses(instant now) const;
   /// Whether another replica may soon become a witness, because it is starting or has just returned. Always false once
   /// the source is no longer new: if an established source lacks a machine, it has seen that machine leave.
   [[nodiscard]] bool awaits_witness(instant now) const;
-  /// The time until which more witnesses are likely to appear, because a replica is heard but cannot serve yet, or
+  /// The time until which more witnesses are likely to appear, because a replica responds but cannot serve yet, or
   /// sessions are just opening.
   [[nodiscard]] instant witnesses_due_at(instant now) const;
-  /// The current source. A silent source is kept if there is no alternative, but must be chosen again when it returns.
+  /// The current source. An unresponsive source is kept while there is no alternative. When it responds again, it
+  /// competes with the other replicas as if it were new.
   [[nodiscard]] std::optional<link_id> source() const noexcept { return source_; }
-  /// As of the last `advance`.
+  /// Whether the agent had a responding source at the last `advance`.
   [[nodiscard]] bool is_source_heard() const noexcept { return is_source_heard_; }
   [[nodiscard]] bool is_grid_small() const { return source_ && replicas_.at(*source_).counted.is_small; }
   [[nodiscard]] bool is_source_cut_off() const {
     return is_source_doubted() || (source_ && replicas_.at(*source_).present.is_cut_off);
   }
-  /// See `doubt_lone_replica`.
+  /// Whether the source is the agent's own replica and is assumed to be partitioned; see `doubt_lone_replica`.
   [[nodiscard]] bool is_source_doubted() const { return source_ && lone_doubt_ends_at_ != instant_never; }
   [[nodiscard]] bool is_source_outdated() const { return source_ && replicas_.at(*source_).is_outdated(); }
   [[nodiscard]] bool is_source_own() const { return source_ && replicas_.at(*source_).is_own; }
@@ -73,7 +76,7 @@ class source_choice {
   struct replica {
     std::string name{};
     bool is_own{false};
-    std::uint64_t lot{0};
+    std::uint64_t tie_breaker{0};
     bool can_testify{false};
     bool is_silent{false};
     bool lacks_changes{false};  ///< the node has seen changes that this replica lacks
@@ -82,7 +85,7 @@ class source_choice {
     attendance present{};
     bool is_readable{true};
     instant returned_at{};
-    instant trusted_from{};  ///< the end of its probation
+    instant trusted_from{};  ///< the earliest time at which this replica may become the source
 
     [[nodiscard]] bool is_outdated() const { return lacks_changes || told.is_outdated; }
     [[nodiscard]] auto merit() const {
@@ -104,7 +107,7 @@ class source_choice {
   instant source_is_new_until_{};
   instant may_return_until_{};  ///< until when the replica whose session closed last is expected back
   instant last_contact_;
-  instant switch_at_{instant_never};  ///< set while another replica is better
+  instant switch_at_{instant_never};  ///< when to switch sources; set while another replica is better
 };
 
 }  // namespace muster::agents

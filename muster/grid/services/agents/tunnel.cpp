@@ -9,7 +9,8 @@ namespace {
 constexpr std::size_t calls_max = 1024;
 /// How long a request waits for a source. A replica that has restarted first waits at least two seconds for its agents.
 constexpr duration source_wait_max = std::chrono::seconds{6};
-/// A replica that stops refuses requests a moment before it closes its sessions.
+/// The delay before a retry after status 503. A replica that is shutting down rejects requests shortly before it closes
+/// its sessions, so an immediate retry would reach it again.
 constexpr duration repeat_delay = std::chrono::milliseconds{500};
 
 }  // namespace
@@ -59,7 +60,7 @@ tunnel::ready tunnel::poll_ready(instant now) {
 bool tunnel::advance(call& open, instant now) {
   const auto id = open.request.id;
   if (open.sent_to) {
-    // Wait only while the replica that got the request is heard. That replica may no longer be the source.
+    // Keep waiting while the replica that got the request responds, even if it is no longer the source.
     if (replicas_.is_heard(*open.sent_to)) return true;
     cancel_at_replica(open);
     if (!std::exchange(open.may_repeat, false)) {

@@ -22,13 +22,14 @@ class tunnel {
 
   explicit tunnel(const source_choice& replicas) : replicas_{replicas} {}
 
-  /// The id must be new, and not 0. The call gets any events, and then one final answer unless it is cancelled. It
-  /// fails with `unavailable` if there is no source, and with `outcome_unknown` if the source is lost.
+  /// Starts forwarding a request. Its id must be unique and not 0. The call yields zero or more stream events, and then
+  /// one final answer unless it is cancelled. It fails with `unavailable` if there is no source, and with
+  /// `outcome_unknown` if the source is lost.
   void handle_call(http_call request);
   void handle_cancel(std::uint64_t id);
   void handle_answer(link_id link, http_answer given, instant now);
 
-  /// Call it after `source_choice::advance`.
+  /// Returns the messages to send and the answers for callers. Call it after `source_choice::advance`.
   [[nodiscard]] ready poll_ready(instant now);
   [[nodiscard]] instant next_deadline() const noexcept { return deadline_; }
 
@@ -40,7 +41,7 @@ class tunnel {
     instant not_before{};
   };
 
-  /// Returns false if the call has failed.
+  /// Sends or retries the call if that is due. Returns false if the call has failed.
   [[nodiscard]] bool advance(call& open, instant now);
   void cancel_at_replica(call& open);
 

@@ -36,7 +36,8 @@ finding kept_finding(std::string_view node, const std::map<std::string, std::str
                       shell_word(kept.begin()->second))};
 }
 
-/// Replicas accept no revocation from a client agent. So if all replicas have lost one, an operator must repeat it.
+/// Reports a revocation that the node has stored but this replica lacks. Replicas accept no revocations from client
+/// agents, so if all replicas have lost one, an operator must repeat it.
 std::optional<finding> find_lost_revocation(std::string_view node, const deployment::grid_state& grid) {
   const auto* stored = grid.stored_revocations.get(node);
   if (stored == nullptr) return std::nullopt;
@@ -63,7 +64,8 @@ void add_warnings(findings& out, std::string_view daemon, const node_protocol::d
   add(is_unusable ? kind::certificate_unusable : kind::certificate_expiring, condition.certificate_warning);
 }
 
-/// A server with manual activation that was never started, that an operator has stopped, or that has finished.
+/// Whether the server is stopped on purpose: it has manual activation, and was never started, was stopped by an
+/// operator, or has finished normally.
 bool is_meant_to_be_stopped(const std::string& id, const catalog::state& stored, const deployment::grid_state& grid) {
   using enum node_protocol::server_state;
   const auto* deployed = stored.find_server(id);

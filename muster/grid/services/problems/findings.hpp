@@ -8,7 +8,7 @@
 #include "muster/grid/services/problems/problem.hpp"
 #include "muster/grid/services/view.hpp"
 
-/// What is wrong with one subject.
+/// The problems found for one subject, such as a node or a server.
 namespace muster::problems {
 
 using findings = std::vector<finding>;
@@ -19,7 +19,7 @@ struct replica_view {
   std::string name;
   replica_presence presence{replica_presence::active};
   node_protocol::daemon_condition condition{};
-  std::vector<std::uint64_t> driven_rollouts{};  ///< the row keys of their applications
+  std::vector<std::uint64_t> driven_rollouts{};  ///< the row keys of the applications whose rollouts this replica runs
   bool pauses_removal{false};
   // The next two fields are set only for the local replica.
   bool lacks_master{false};
@@ -28,7 +28,7 @@ struct replica_view {
   std::string dispute{};               ///< see `replication::disputes`
   bool ignores_revocations{false};     ///< the grid has revocations, and this replica is too old for them
   std::string undecided_tail{};        ///< see `replica_endpoints::undecided_tail`
-  std::string last_master{};           ///< for `lacks_master`; empty if it is unknown
+  std::string last_master{};           ///< the last known master, used if `lacks_master`; may be empty
   bool may_ignore_copy{false};         ///< the master runs on a copied database, and no slave follows it
   bool may_have_been_replaced{false};  ///< this master has restarted, and no slave has followed it since
   std::string lost_address{};          ///< an address that the machine no longer has; set only for the local replica
@@ -42,7 +42,8 @@ enum class own_address : std::uint8_t { present, lost };
 [[nodiscard]] findings examine_replica(const replica_view& replica, own_address observer = own_address::present);
 [[nodiscard]] findings examine_application(const catalog::application& application,
                                            const std::vector<replica_view>& replicas);
-/// A node `is_needed` if servers are deployed on it. Any other may be absent, unless it is an agent that `is_lost`.
+/// Returns a node's problems. `is_needed` means that servers are deployed on the node, and `is_lost` that it is an
+/// agent that has vanished without a graceful shutdown. A disconnected node is a problem only in these two cases.
 [[nodiscard]] findings examine_node(std::string_view name, bool is_needed, bool is_lost,
                                     const deployment::grid_state& grid, own_address observer = own_address::present);
 [[nodiscard]] std::optional<finding> examine_address(const catalog::host& host);

@@ -10,7 +10,8 @@
 
 namespace muster::problems {
 
-/// Causes come before their consequences. docs/reference/monitoring.md explains each kind.
+/// The kinds of problems, ordered so that causes come before their consequences. docs/reference/monitoring.md explains
+/// each kind.
 enum class kind : std::uint8_t {
   no_master,
   replica_in_trouble,
@@ -85,7 +86,7 @@ struct problem final : catalog::counted<problem> {
   std::string_view subject_type;  ///< a literal: replica, application, node, server, group, service or grid
   std::string subject;
   std::string message;
-  std::int64_t since_ms;  ///< when this replica has first seen it, by the wall clock
+  std::int64_t since_ms;  ///< when this replica first saw the problem, by the wall clock
 };
 
 using problem_map = catalog::persistent_map<catalog::by_id<problem>>;

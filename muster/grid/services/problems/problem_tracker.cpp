@@ -45,7 +45,7 @@ std::vector<event> problem_tracker::update(observed_state next, std::int64_t wal
   for_each_changed(previous.grid.rivals, grid.rivals, add_node);
   for_each_changed(previous.lost_agents, state_.lost_agents, add_node);
   if (own_address_in(previous) != own_address_in(state_)) {
-    for_each_changed(agents::lost_agents{}, state_.lost_agents, add_node);  // their messages change
+    for_each_changed(agents::lost_agents{}, state_.lost_agents, add_node);  // the texts of their problems change
   }
   observation::for_each_difference(previous.services.hosts, state_.services.hosts,
                                    [&](const auto* before, const auto* after) {
@@ -183,7 +183,7 @@ void problem_tracker::set_findings(std::string_view subject_type, std::string_vi
 }
 
 void problem_tracker::log(severity level, std::string_view name, const problem& changed) {
-  if (changed.kind <= kind::application_invalid) return;  // replication and applications have events of their own
+  if (changed.kind <= kind::application_invalid) return;  // replica and application problems are logged elsewhere
   auto& entry =
       events_.emplace_back(level, name).with("kind", to_string(changed.kind)).with("subject", changed.subject);
   if (level == severity::warning) entry.with("message", changed.message);

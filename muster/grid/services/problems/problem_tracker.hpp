@@ -13,20 +13,22 @@
 
 namespace muster::problems {
 
-/// The parts of a replica's published state from which its problems follow.
+/// The parts of a replica's published state in which the tracker looks for problems.
 struct observed_state {
   catalog::state stored;
   deployment::grid_state grid;
   std::vector<replica_view> replicas;
   services::view services{};
   agents::lost_agents lost_agents{};
-  std::optional<std::string> move_trouble{};  ///< set during a move from IceGrid, and empty if nothing is wrong with it
+  /// Set only during a migration from IceGrid; the string is empty if the migration has no problem.
+  std::optional<std::string> move_trouble{};
 };
 
 /// Keeps the list of problems. Sans-IO, and owned by one strand.
 class problem_tracker {
  public:
-  /// Examines only the subjects that have changed, or all if an application has. Returns the events for the log.
+  /// Updates the list of problems, and returns the events to log. Examines only the subjects that have changed; after a
+  /// change of an application, that includes all nodes with servers.
   [[nodiscard]] std::vector<event> update(observed_state next, std::int64_t wall_clock_ms);
   [[nodiscard]] const problem_map& current() const noexcept { return problems_; }
 
@@ -36,7 +38,8 @@ class problem_tracker {
 
   void update_replicas(const observed_state& previous);
   void update_applications(const observed_state& previous, names& nodes, names& groups);
-  /// Whether the node may still be IceGrid's, so that this grid cannot judge its servers.
+  /// Whether the node may not have been migrated from IceGrid yet. This grid then does not know the state of its
+  /// servers.
   [[nodiscard]] bool is_unmoved(const std::string& node) const;
   [[nodiscard]] findings examine_service_here(const services::service& service) const;
   [[nodiscard]] findings examine_node_here(const std::string& name) const;
@@ -47,10 +50,10 @@ class problem_tracker {
 
   observed_state state_;
   groups_by_name groups_of_server_;
-  groups_by_name groups_of_node_;  ///< has each node with servers
+  groups_by_name groups_of_node_;  ///< has an entry for every node with servers
   names rolling_;                  ///< the applications with a rollout
   problem_map problems_;
-  // For one call of `update`.
+  // The next two members are valid only during a call of `update`.
   std::int64_t now_ms_{0};
   std::vector<event> events_;
 };
