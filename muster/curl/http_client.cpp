@@ -99,7 +99,9 @@ class curl_client final : public http_client {
   explicit curl_client(client_settings settings) : settings_{std::move(settings)} {}
 
   result<http_response> send(const http_request& outgoing, instant deadline) override {
-    if (is_interrupted_) return fail(errc::unavailable, "the client has stopped");
+    if (is_interrupted_) {
+      return fail(errc::unavailable, "the request was not sent, because the HTTP client has stopped");
+    }
     for (const auto& [name, value] : outgoing.headers) {
       if ((name + value).find_first_of("\r\n") == std::string::npos) continue;
       return fail(errc::unavailable, "a header of the request contains a line break");

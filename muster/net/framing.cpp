@@ -130,11 +130,14 @@ result<void> message_decoder::decode(byte_view input, decoded_messages& out) {
     }
     const std::size_t size = boost::endian::load_little_u32(&input[size_offset]);
     if (size < header_bytes || size > message_bytes_max_) {
-      return fail(errc::corrupt, "the peer sends a message of {} bytes; {} to {} are allowed", size, header_bytes,
-                  message_bytes_max_);
+      return fail(errc::corrupt, "the peer sent a message of {} bytes, but the size must be from {} to {} bytes", size,
+                  header_bytes, message_bytes_max_);
     }
     if (input.size() < size) break;
-    if (!decode_message(input.first(size), out)) return fail(errc::corrupt, "the peer has sent an unknown message");
+    if (!decode_message(input.first(size), out)) {
+      return fail(errc::corrupt,
+                  "the peer has sent a malformed or unsupported message; check that it is a node of a Muster cluster");
+    }
     input = input.subspan(size);
   }
   if (input.data() != partial_.data()) partial_ = bytes(input.begin(), input.end());

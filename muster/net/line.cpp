@@ -38,7 +38,9 @@ std::shared_ptr<line> line::open(const std::shared_ptr<socket_context>& context,
 
 void line::handle_dialed(std::unique_ptr<connection> dialed) {
   peer_name_ = dialed->peer_name();
-  if (context_->is_secure && peer_name_.empty()) return fail("its certificate has no name");
+  if (context_->is_secure && peer_name_.empty()) {
+    return fail("its certificate has no node name; give that member a certificate with its name");
+  }
   if (dialed->write(visit_message()) != visit_message().size()) return fail({});
   context_->loop.forget(dialed->socket());  // otherwise each frame would also wake the event loop
   {

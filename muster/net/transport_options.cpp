@@ -111,13 +111,14 @@ result<std::string> address_to_publish(const transport_options& options, const s
   if (!address) return fail(address.error());
   if (address->is_encrypted != uses_tls(options)) {
     return fail(errc::invalid_argument,
-                "'{}' is published for a node that listens at '{}'; use TLS for both or for neither", options.published,
-                options.listen);
+                "only one of the published address '{}' and the listening address '{}' uses TLS; use TLS for both or "
+                "for neither",
+                options.published, options.listen);
   }
   if (address->text.size() > address_bytes_max) {
     return fail(errc::invalid_argument,
-                "'{}' makes an address of {} bytes, '{}'; the limit is {}: publish only the endpoint that peers use "
-                "to reach this node",
+                "the node listens at '{}' and would publish an address of {} bytes ('{}'), but the limit is {}; set "
+                "cluster.published to only the endpoint that peers use to reach this node",
                 options.listen, address->text.size(), address->text, address_bytes_max);
   }
   return address->text;

@@ -7,8 +7,10 @@ namespace muster::deployment {
 
 void activations::locate(ticket caller, const std::string& id, locator::activation_candidates candidates) {
   if (waiting_locates_ >= shared_.settings.waiting_locates_max) {
-    error cause{errc::limit_exceeded,
-                fmt::format("{} locate requests are already waiting for servers to start", waiting_locates_)};
+    error cause{
+        errc::limit_exceeded,
+        fmt::format("{} locate requests are already waiting for servers to start, which is the limit; try again later",
+                    waiting_locates_)};
     shared_.effects.answers.emplace_back(caller,
                                          tl::unexpected{request_failure{failure_origin::replica, std::move(cause)}});
     return;
@@ -43,7 +45,7 @@ void activations::handle_outcome(const std::string& adapter, const request_outco
                   .with("adapter", adapter)
                   .with("server", attempt.server)
                   .with("node", attempt.node)
-                  .with("message", outcome.error().cause.message));
+                  .with("message", "the adapter could not be activated on demand: " + outcome.error().cause.message));
 }
 
 void activations::advance_searches() {

@@ -55,7 +55,7 @@ TEST_F(activation, tries_each_member_of_a_group_once_and_logs_why_it_failed) {
   fail_last_request();
   EXPECT_EQ(requested_adapters(), names{});
   EXPECT_TRUE(answers.contains(caller));
-  EXPECT_THAT(log, HasSubstr("activation_failed exit code 3"));
+  EXPECT_THAT(log, HasSubstr("activation_failed the adapter could not be activated on demand: exit code 3"));
 }
 
 TEST_F(activation, failure_makes_the_server_a_last_resort_for_a_while) {

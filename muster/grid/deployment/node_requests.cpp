@@ -59,7 +59,8 @@ void node_requests::start(requester owner, const std::string& node, node_protoco
       found != pending_.end() && found->second.size() >= settings.requests_max) {
     finish(std::move(owner), failure_origin::replica,
            {errc::limit_exceeded,
-            fmt::format("{} requests are already waiting for node '{}'", settings.requests_max, node)});
+            fmt::format("{} requests are already waiting for node '{}', which is the limit; try again later",
+                        settings.requests_max, node)});
     return;
   }
   const bool is_awaited = grid_.presence_of(node) == node_presence::awaited;

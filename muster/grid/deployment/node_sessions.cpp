@@ -50,7 +50,9 @@ void node_sessions::handle_hello(connecting_node node) {
       pending_challenge->second.deadline = shared_.now + shared_.settings.challenge_timeout;
     }
   } else if (challenges_.contains(name)) {
-    refuse(node, {errc::unavailable, fmt::format("another process is claiming the name of node '{}'", name)});
+    refuse(node,
+           {errc::unavailable,
+            fmt::format("another process is also trying to connect as node '{}'; give each node its own name", name)});
   } else {
     send(name, node_protocol::ping{shared_.replica.status.log_position});
     node_names_.emplace(node.link, name);
@@ -137,9 +139,9 @@ void node_sessions::handle_pong(const std::string& node) {
                       node, peer.node.origin.address, peer.node.hello.facts.hostname)});
   const auto& rival = pending_challenge->second.rival;
   observer_.on_rival_refused(
-      node,
-      fmt::format("node '{}' runs on host '{}', and a second one on host '{}' ({}) was refused; give it another name",
-                  node, peer.node.hello.facts.hostname, rival.hello.facts.hostname, rival.origin.address));
+      node, fmt::format("node '{}' runs on host '{}', so a second node with the same name on host '{}' ({}) was "
+                        "refused; give the second node another name",
+                        node, peer.node.hello.facts.hostname, rival.hello.facts.hostname, rival.origin.address));
   challenges_.erase(pending_challenge);
 }
 

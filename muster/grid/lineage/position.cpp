@@ -35,7 +35,8 @@ result<lineage> lineage::from_steps(std::vector<lineage_step> steps) {
     const bool is_first_step = previous_number == 0;
     if (step.term.number <= previous_number || step.first <= previous_first ||
         (is_first_step && step.first != serial{1})) {
-      return fail(errc::corrupt, "a lineage is not in order: term {} begins at serial {}, after term {} at serial {}",
+      return fail(errc::corrupt,
+                  "the database's history of terms is corrupt: term {} begins at serial {}, after term {} at serial {}",
                   step.term.number, step.first, previous_number, previous_first);
     }
     previous_first = step.first;

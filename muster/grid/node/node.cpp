@@ -43,8 +43,8 @@ event awaiting_plan(const std::string& server) {
   return event{severity::warning, "server_awaits_replica"}
       .with("server", server)
       .with("message",
-            "the replica lacks this server's last change, so the node does not start an older version; the server "
-            "waits for an up-to-date replica");
+            "the server is not started, because the replica has only an older version of it; bring an up-to-date "
+            "replica back (see `muster status`)");
 }
 
 }  // namespace
@@ -217,7 +217,7 @@ void node::assign_stored_plan(const descriptor::server_plan& plan) {
                                        .with("server", plan.id)
                                        .with("message",
                                              "no up-to-date replica has assigned this server, so the node uses its "
-                                             "stored plan; check the replicas with `muster status`"));
+                                             "stored configuration; check the replicas with `muster status`"));
   (void)life_cycle.note_assigned_properties(hash_of_properties(plan));
   life_cycle.assign(std::make_shared<descriptor::server_plan>(configure(plan, shared_.settings.server_configuration)));
   advance(plan.id);

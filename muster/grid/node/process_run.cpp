@@ -84,8 +84,10 @@ void process_run::deliver_properties(const shared_plan& desired) {
 
 std::string process_run::delivery_failure(const shared_plan& desired, bool is_strict) const {
   if (!is_running()) return {};
-  std::string cause = lacks_properties_of(desired) ? "its activation has timed out" : delivery.failure;
-  if (cause.empty() && is_strict && !delivery.unconfirmed.empty()) cause = "it has no process object";
+  std::string cause = lacks_properties_of(desired) ? "the server's activation has timed out" : delivery.failure;
+  if (cause.empty() && is_strict && !delivery.unconfirmed.empty()) {
+    cause = "the server has not registered an Ice.Admin object";
+  }
   return cause.empty() ? cause
                        : fmt::format("the changed properties were not delivered ({}); restart the server", cause);
 }

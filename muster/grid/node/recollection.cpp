@@ -39,7 +39,10 @@ result<recollection> recall(const result<bytes>& grid_file, const result<bytes>&
     return out;
   }
   if (names_another_grid(configured, *grid)) {
-    forget(fmt::format("the locator names no known replica of database {}", grid->database));
+    forget(
+        fmt::format("the node has left its previous grid (database {}), because none of its configured addresses "
+                    "belongs to that grid",
+                    grid->database));
     out.leaves_grid = true;
     return out;
   }

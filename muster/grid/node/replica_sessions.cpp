@@ -237,9 +237,10 @@ void replica_sessions::close(replica& peer, const std::string& reason) {
     peer.is_just_lost = true;
     search_soon();
   } else if (std::exchange(peer.logged_failure, reason) != reason) {
-    shared_.effects.events.push_back(event{severity::warning, "session_failed"}
-                                         .with("endpoints", endpoints_of(peer.internal_proxy))
-                                         .with("message", reason));
+    shared_.effects.events.push_back(
+        event{severity::warning, "session_failed"}
+            .with("endpoints", endpoints_of(peer.internal_proxy))
+            .with("message", "the node cannot open a session with this replica: " + reason));
   }
   if (source_ == peer.link) source_.reset();
   shared_.effects.closed_links.push_back(*std::exchange(peer.link, std::nullopt));
@@ -322,7 +323,8 @@ bool replica_sessions::follow_stranger(replica& peer, const node_protocol::welco
     const auto& emptied = is_own_grid_empty ? keepers.front() : message.replica;
     const auto& source = is_own_grid_empty ? message.replica : keepers.front();
     const auto text = fmt::format(
-        "node '{0}' stays with database {1} of replica '{2}', but its locator also leads to '{3}' with database {4}; "
+        "node '{0}' belongs to the grid of replica '{2}' (database {1}), but its locator also leads to replica '{3}' "
+        "of another grid (database {4}); "
         "if '{5}' has lost its data, start it once with --initdb-from-replica {6} and a locator or --join that "
         "names '{6}'; to move the node instead, stop it and run `muster nodes leave {7}` on its machine",
         facts.name, *grid_.database(), fmt::join(keepers, "', '"), message.replica, database, emptied, source,
@@ -348,10 +350,12 @@ bool replica_sessions::dismiss_if_outdated_copy(replica& peer) {
   if (found.shortfall != shortfall::by_copy && !has_gone_back) return false;
   const auto keepers = replicas_that_may_be_ahead_of(peer);
   if (keepers.empty()) return false;
-  complain_about(peer, fmt::format("node '{0}' stays with replica '{1}', because '{2}' runs on a restored or cloned "
-                                   "database that lacks later changes; stop that copy, or give those changes up and "
-                                   "restart it with --force",
-                                   shared_.settings.facts.name, fmt::join(keepers, "', '"), peer.name));
+  complain_about(
+      peer,
+      fmt::format(
+          "node '{0}' keeps following replica '{1}' instead of '{2}', because '{2}' runs on a restored or cloned "
+          "database that lacks later changes; stop that copy, or restart it with --force to discard those changes",
+          shared_.settings.facts.name, fmt::join(keepers, "', '"), peer.name));
   close(peer, "the replica runs on a restored or cloned database that lacks later changes");
   peer.deadline = shared_.now + retry_delay_max;
   return true;
@@ -445,12 +449,15 @@ void replica_sessions::complain_about_master(const replica& peer) {
   } else if (peer.status.is_master) {
     complains_about_master_ = true;
     const auto keepers = replicas_that_may_be_ahead_of(peer);
-    const auto keeper =
-        keepers.empty() ? std::string{"the later master"} : fmt::format("replica '{}'", fmt::join(keepers, "', '"));
-    complain_about(peer, fmt::format("node '{0}' stays with {1}, because '{2}' lacks changes that the node has seen; "
-                                     "bring that replica back, or give up those changes and their programs: "
-                                     "'{2}' is the master, so restart it with --force",
-                                     shared_.settings.facts.name, keeper, peer.name));
+    const auto keeper = keepers.empty() ? std::string{"the master that made those changes"}
+                                        : fmt::format("replica '{}'", fmt::join(keepers, "', '"));
+    complain_about(
+        peer,
+        fmt::format(
+            "node '{0}' takes no updates from master '{2}', because '{2}' lacks changes that the node has seen; bring "
+            "back {1}, or keep '{2}' and restart it with --force, which discards those changes and the programs that "
+            "they deployed",
+            shared_.settings.facts.name, keeper, peer.name));
   }
 }
 

@@ -124,9 +124,11 @@ void server::time_out_activation() {
   });
   const auto message =
       fmt::format("the activation timed out: the server did not register {} within {}",
-                  missing == plan.adapters.end() ? "its process object" : "adapter '" + missing->id + "'",
+                  missing == plan.adapters.end() ? "its Ice.Admin object" : "adapter '" + missing->id + "'",
                   to_duration_text(timeout_or_default(plan.activation_timeout_s)));
-  effects_.log(severity::warning, "server_activation_timed_out").with("message", message);
+  effects_.log(severity::warning, "server_activation_timed_out")
+      .with("message",
+            fmt::format("{}; see `muster servers logs {}`, or raise its activation-timeout", message, effects_.id));
   run_->set_state(server_state::activation_timed_out);
   record_failure(message);
   fail_start({errc::timed_out, message});
@@ -178,7 +180,8 @@ void server::fail_install(const error& cause) {
   if (!desired_plan_ || installed_.plan != desired_plan_) return;  // The plan has changed meanwhile.
   installed_.failure = cause.message;
   if (std::exchange(installed_.reported_failure, cause.message) != cause.message || !run_) {
-    effects_.log(severity::error, "server_not_installed").with("message", cause.message);
+    effects_.log(severity::error, "server_not_installed")
+        .with("message", "the node cannot install the server, and will retry: " + cause.message);
   }
   restart_at_ = shared_.now + restart_delay_max;  // retry later, in case the cause has been fixed
   if (run_) return;
@@ -201,7 +204,8 @@ void server::spawn() {
 
 void server::finish_spawn(const action_done& done) {
   if (done.failure) {
-    effects_.log(severity::error, "server_start_failed").with("message", done.failure->message);
+    effects_.log(severity::error, "server_start_failed")
+        .with("message", "the node cannot start the server: " + done.failure->message);
     fail_start({errc::unavailable, done.failure->message});
     disable_after_failure();
     record_failure(done.failure->message);
@@ -227,7 +231,8 @@ void server::check_activation() {
     if (adapter.empty()) {
       shared_.answer(requester, {});
     } else {
-      shared_.answer(requester, fail(errc::unavailable, "the server has started without adapter '{}'", adapter));
+      shared_.answer(requester, fail(errc::unavailable, "server '{}' has started, but has not activated adapter '{}'",
+                                     effects_.id, adapter));
     }
   }
 }
@@ -310,7 +315,7 @@ void server::handle(const call_done& done) {
   // A disabled server could not start again, so it keeps a process that fails its check.
   if (!health_.finish_check(*run_, done) || !is_enabled()) return;
   record_failure("it failed its check: " + run_->checks.failure);
-  history_.ends.add(shared_.wall_clock_ms(), "a stop, because it fails its check");
+  history_.ends.add(shared_.wall_clock_ms(), "a forced stop after a failed health check");
   run_->deactivation_timeout = health_.stop_timeout_of_failed(*run_);
   run_->is_outdated = is_start_requested_ = true;
 }
@@ -351,7 +356,7 @@ void server::handle(const process_ended& ended) {
       shared_.now + (is_expected || ended.has_failed ? registration_delay_max : duration{});
   if (ended.has_failed) disable_after_failure();
   const bool is_failure = run_->running_plan && health_.judge_end(*run_, ended, must_stop());
-  if (is_failure) record_failure("it ended with " + ended.cause);
+  if (is_failure) record_failure("the process terminated with " + ended.cause);
   const bool should_have_stayed = run_->running_plan && !must_stop() && has_mode(activation_mode::always);
   if (is_failure || should_have_stayed) history_.ends.add(shared_.wall_clock_ms(), ended.cause);
   if (run_->uptime() >= (ended.has_exited_with_0 ? successful_uptime : stable_uptime)) restart_backoff_.reset();
@@ -362,7 +367,9 @@ void server::become_inactive() {
   if (!stop_waiters_.empty()) restart_backoff_.reset();
   if (run_->running_plan && !run_->is_outdated) delay_restart();
   if (const auto& held = run_->registered.held) {
-    shared_.answer(held->requester, fail(errc::not_found, "the process of server '{}' has ended", effects_.id));
+    shared_.answer(
+        held->requester,
+        fail(errc::not_found, "the process of server '{}' exited before its registration was complete", effects_.id));
   }
   history_.adapters = std::move(run_->registered.ever_seen);
   if (state() == server_state::deactivating) proof_.note_restart();
@@ -391,9 +398,10 @@ std::optional<result<void>> server::proof_verdict() const {
   if (proof_.has_failed() || state() == server_state::activation_timed_out) return health_.failure_verdict();
   if (auto allowed = may_start(); !allowed) return allowed;
   if (!run_ && !is_start_requested_) {
-    return result<void>{fail(
-        errc::unavailable, "{}",
-        installed_.failure.empty() ? "it exited before it was ready; see `muster servers logs`" : installed_.failure)};
+    return result<void>{fail(errc::unavailable, "{}",
+                             installed_.failure.empty()
+                                 ? "the process exited before it was ready; see `muster servers logs`"
+                                 : installed_.failure)};
   }
   if (!is_active() || shared_.now < *run_->activation_time + server_start_period) return std::nullopt;
   return health_.check_verdict(*run_);
@@ -426,7 +434,9 @@ node_protocol::server_status server::status() const {
 }
 
 std::string server::install_failure() const {
-  return held_plan_ ? "it keeps its previous descriptor until the node's disk works again" : installed_.failure;
+  return held_plan_ ? "the update is postponed because the node's disk is failing; the server keeps its previous "
+                      "descriptor until the disk works again"
+                    : installed_.failure;
 }
 
 bool server::is_settled() const noexcept {

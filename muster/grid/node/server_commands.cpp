@@ -19,7 +19,8 @@ void server::handle(const node_protocol::activate_adapter& command, const caller
   } else if (const auto allowed = may_start(); !allowed || adapters().contains(command.adapter)) {
     shared_.answer(requester, allowed);
   } else if (is_active()) {
-    shared_.answer(requester, fail(errc::unavailable, "the server runs without adapter '{}'", command.adapter));
+    shared_.answer(requester, fail(errc::unavailable, "server '{}' is running, but has not activated adapter '{}'",
+                                   effects_.id, command.adapter));
   } else if (!starts_on_demand() && !is_running() && !is_start_requested_) {
     shared_.answer(requester, fail(errc::unavailable,
                                    "the server's activation mode is manual; start it with `muster servers start`"));
@@ -62,7 +63,8 @@ result<void> server::may_start() const {
   }
   if (shared_.is_stopping) return fail(errc::unavailable, "node '{}' is shutting down", shared_.settings.facts.name);
   if (has_mode(descriptor::activation_mode::session) && desired_plan_->allocation == 0) {
-    return fail(errc::unavailable, "no session owns the server");
+    return fail(errc::unavailable,
+                "no session owns the server; its activation mode is session, so a client must allocate it first");
   }
   return {};
 }
@@ -86,12 +88,18 @@ void server::handle(const node_protocol::inspect& command, const caller& request
   // accounts, no file may be read until the mapping and the installation have succeeded.
   const bool lacks_account = shared_.settings.maps_users && (step_ == step::mapping || !installed_.failure.empty());
   if (!installed_.mapped_plan || (lacks_account && !is_facet_call)) {
-    return shared_.answer(requester, fail(errc::unavailable, "server '{}' is not installed", effects_.id));
+    return shared_.answer(
+        requester,
+        fail(errc::unavailable, "server '{0}' is not installed on its node yet; see `muster servers describe {0}`",
+             effects_.id));
   }
   const auto process = run_ ? run_->registered.process : catalog::encoded_proxy{};
   if (is_facet_call && process.is_null()) {
-    return shared_.answer(requester,
-                          fail(errc::unavailable, "server '{}' has not registered a process object", effects_.id));
+    return shared_.answer(
+        requester,
+        fail(errc::unavailable,
+             "server '{}' has not registered an Ice.Admin object; check that it is running and has Ice.Admin.Endpoints",
+             effects_.id));
   }
   shared_.effects.inspections.push_back(
       {requester.link, requester.request, command.content, installed_.mapped_plan, process});

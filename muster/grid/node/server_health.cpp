@@ -205,7 +205,8 @@ bool server_health::judge_check(process_run& run, const call_done& done) {
   if (pause) checks.due_at = std::min(effects_.now() + *pause, *run.activation_time + check_->grace);
   if (pause || checks.failure_count < check_->failures || !has_binding_check()) return false;
   if (std::exchange(checks.failure, *failure).empty()) {
-    effects_.log(severity::warning, "server_check_failed").with("message", *failure);
+    effects_.log(severity::warning, "server_check_failed")
+        .with("message", "the server fails its health check: " + *failure);
   }
   return check_->restarts && !is_warming_up(run);
 }

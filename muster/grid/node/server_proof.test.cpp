@@ -62,8 +62,9 @@ TEST(a_proof, fails_if_the_server_ends_just_after_it_has_registered) {
     const auto request = tested.ask(node_protocol::prove_server{"s"});
     tested.register_server();
     tested.end_process(exit_code);
-    EXPECT_EQ(tested.outcome(request), exit_code == 0 ? "it exited before it was ready; see `muster servers logs`"
-                                                      : "it ended with exit code 3");
+    EXPECT_EQ(tested.outcome(request), exit_code == 0
+                                           ? "the process exited before it was ready; see `muster servers logs`"
+                                           : "the process terminated with exit code 3");
   }
 }
 

@@ -45,7 +45,7 @@ void machine::handle_request(goal wanted, const std::string& user) {
   if (!undoes(wanted) || is_ending()) return;
   record_.is_undo_asked = true;
   if (direction_ == direction::back) return;
-  turn_back(fmt::format("'{}' has asked for that", user));
+  turn_back(fmt::format("'{}' cancelled the rollout", user));
   // Start the undo now, because these phases can take minutes.
   if (phase_ == phase::proving || phase_ == phase::observing || phase_ == phase::awaiting_spare) advance();
 }
@@ -263,13 +263,15 @@ std::optional<std::string> machine::server_bound_for(const std::string& node) co
 
 void machine::decide_to_resume() {
   if (is_doubtful()) {
-    return interrupt({errc::conflict, "the previous master may have taken steps that this master does not know about"});
+    return interrupt({errc::conflict,
+                      "the master has changed, and the previous master may have replaced more servers than this master "
+                      "knows about"});
   }
   if (!is_safe_to_resume(record_, changes_, grid_)) {
     const auto found = predict_obstacle(record_, changes_, grid_);
-    return interrupt(
-        {errc::conflict,
-         found ? to_string(*found) : "some of its nodes are still down, or some of its servers are still starting"});
+    return interrupt({errc::conflict,
+                      found ? to_string(*found)
+                            : "some nodes that the rollout needs are still down, or some servers are still starting"});
   }
   // After a failover, the former master's node may be down, which must not fail the rollout.
   const bool may_omit_nodes = record_.was_taken_over || skips_down_nodes(record_);
@@ -481,7 +483,9 @@ void machine::end_restart() {
     if (record_.allows_down_nodes || grid_.node(grid_.server(id).node) != node_state::down) continue;
     turn_back(fmt::format("the node of server '{}' has gone down", id));
   }
-  if (record_.steps.empty()) turn_back("all of its servers are left out");
+  if (record_.steps.empty()) {
+    turn_back("all servers were skipped, because they are disabled or removed, or their nodes are unavailable");
+  }
   record_.stage = direction_ == direction::forward ? catalog::rollout_stage::complete : catalog::rollout_stage::failed;
   request(phase::ending_restart, {action::store_record});
 }

@@ -83,7 +83,10 @@ auto as_user_of(const descriptor::server_plan& plan, bool allows_root, const std
 
 void file_reader::read_own_file(const streams& own_streams, const node_protocol::file_read& request,
                                 const node_protocol::inspection_done& done) {
-  if (request.kind == file_kind::log) return done(fail(errc::permission_denied, "only servers have log files"));
+  if (request.kind == file_kind::log) {
+    return done(fail(errc::permission_denied,
+                     "only servers have log files; for a node or a replica, read stdout or stderr instead"));
+  }
   const auto& name = request.kind == file_kind::standard_output ? own_streams.output : own_streams.errors;
   if (name.empty()) {
     return done(fail(errc::unavailable, "the process does not write this output to a file; set its {}",
@@ -137,7 +140,10 @@ void file_reader::post(const std::filesystem::path& path, chunk_source read,
                        const node_protocol::inspection_done& done) {
   if (++waiting_reads_ > waiting_reads_max) {
     --waiting_reads_;
-    return done(fail(errc::limit_exceeded, "{} file reads are already waiting", waiting_reads_max));
+    return done(
+        fail(errc::limit_exceeded,
+             "{} file reads are already waiting, which is the limit; try again later, and check for a hanging disk",
+             waiting_reads_max));
   }
   // The reads in one lane may occupy only a few threads. Each directory gets its own lane, so that a directory on a
   // hanging file system cannot block all threads.

@@ -8,7 +8,8 @@ result<void> job_queues::start() {
   const std::lock_guard lock{mutex_};
   threads_min_ = 1;
   if (add_thread()) return {};
-  return fail(errc::limit_exceeded, "cannot start a thread for the servers' files and processes");
+  return fail(errc::limit_exceeded,
+              "cannot start a thread to manage servers; check the node's thread limit (ulimit -u, TasksMax)");
 }
 
 void job_queues::post(const std::string& queue, std::string lane, task work) {

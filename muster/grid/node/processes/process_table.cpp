@@ -21,7 +21,8 @@ result<void> process_table::start(end_handler on_end) {
     return fail(errc::unavailable, "cannot watch processes: {}", system_message(errno));
   }
   if (thread_.start([this, handler = std::move(on_end)] { report_ends(handler); })) return {};
-  return fail(errc::limit_exceeded, "cannot start a thread to watch processes");
+  return fail(errc::limit_exceeded,
+              "cannot start a thread to watch processes; check the node's thread limit (ulimit -u, TasksMax)");
 }
 
 void process_table::stop() {

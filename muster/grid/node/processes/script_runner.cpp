@@ -54,12 +54,14 @@ void script_runner::run(script_request request, const std::function<void(const r
     const auto outcome = run_to_end(request);
     if (!is_stopping_) done(outcome);
   });
-  if (!has_started) done(fail(errc::limit_exceeded, "cannot start a thread"));
+  if (!has_started) done(fail(errc::limit_exceeded, "cannot start a thread to run the script"));
 }
 
 result<script_result> script_runner::run_to_end(const script_request& request) const {
   std::array<int, 2> ends{};
-  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return fail(errc::limit_exceeded, "{}", system_message(errno));
+  if (::pipe2(ends.data(), O_CLOEXEC) != 0) {
+    return fail(errc::limit_exceeded, "cannot create a pipe for the script's output: {}", system_message(errno));
+  }
   const file_descriptor output{ends[0]};
   file_descriptor for_child{ends[1]};
   ::fcntl(output.get(), F_SETFL, O_NONBLOCK);

@@ -95,7 +95,9 @@ result<file_descriptor> server_launcher::open_output(const descriptor::server_pl
 
 result<spawned_process> server_launcher::launch(const descriptor::server_plan& plan, const std::optional<account>& user,
                                                 const std::string& configuration, std::uint64_t mark) const {
-  if (plan.executable.empty()) return fail(errc::invalid_argument, "the descriptor names no executable");
+  if (plan.executable.empty()) {
+    return fail(errc::invalid_argument, "the server's descriptor names no executable; set its `exe` attribute");
+  }
   const auto from_file = read_environment_file(plan, user, settings_.environment_folder);
   if (!from_file) return fail(from_file.error());
   auto output = open_output(plan, "Ice.StdOut", user);
@@ -147,7 +149,7 @@ result<spawned_process> server_launcher::launch_command(const std::vector<std::s
   const auto variables = environment_of_program(user, "/");
   ::fchmod(output.get(), DEFFILEMODE);  // let the command open /dev/stderr under any user
   auto errors = copy_of(output);
-  if (!errors) return fail(errc::limit_exceeded, "{}", system_message(errno));
+  if (!errors) return fail(errc::limit_exceeded, "cannot set up the command's error output: {}", system_message(errno));
   return spawn({
       .paths = variables.paths_for(command.front()),
       .arguments = command,

@@ -19,7 +19,8 @@ result<envelope::opened> state_file::read() const {
 result<envelope::opened> state_file::load(event_log& log) const {
   auto found = read();
   if (!found && found.error().code != errc::not_found) {
-    log.write(event{severity::warning, "state_file_unusable"}.with("message", found.error().message));
+    log.write(event{severity::warning, "state_file_unusable"}.with(
+        "message", found.error().message + "; the state saved in this file is not loaded"));
   }
   if (found || found.error().code == errc::io_error) return found;
   return envelope::opened{};

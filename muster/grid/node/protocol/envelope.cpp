@@ -50,9 +50,10 @@ result<opened> open(byte_view file, bare_form form) {
   }
   byte_reader in{covered.subspan(magic.size())};
   if (const auto found = in.u8(); found > format) {
-    return fail(errc::incompatible,
-                "a later release has written it in format {}, and this one reads format {}; upgrade Muster", found,
-                format);
+    return fail(
+        errc::incompatible,
+        "a later release has written it in format {}, but this release reads only up to format {}; upgrade Muster",
+        found, format);
   }
   const auto database = in.id();
   const auto content = in.rest();
