@@ -250,7 +250,7 @@ class RefusalTest(MoveTest):
             with self.subTest(name):
                 with self.assertRaises(IceGrid.DeploymentException) as raised:
                     change()
-                self.assertIn("during the move from IceGrid", raised.exception.reason)
+                self.assertIn("during the migration from IceGrid", raised.exception.reason)
         self.assertEqual(admin.getAllApplicationNames(), ["app"])
         self.assertEqual(admin.getApplicationInfo("app").revision, 1)
 
@@ -267,7 +267,7 @@ class RefusalTest(MoveTest):
         session = registry.createSession("user", "any")
         with self.assertRaises(IceGrid.AllocationException) as raised:
             session.allocateObjectById(Ice.Identity("seat"))
-        self.assertIn("'node1' has moved from IceGrid", raised.exception.reason)
+        self.assertIn("'node1' has been migrated from IceGrid", raised.exception.reason)
         self.move(self.node1)
         registry.createSession("user", "any").allocateObjectById(Ice.Identity("seat")).ice_ping()
 

@@ -190,7 +190,9 @@ void agent_driver::start_probe(const services::probe& wanted) {
   }
   // Check the setting here too: a script check from an earlier start may still be stored, if the definition files could
   // not be applied.
-  options_.settings.runs_scripts ? scripts_.run(wanted.check, done) : done({.output = "this agent runs no scripts"});
+  options_.settings.runs_scripts
+      ? scripts_.run(wanted.check, done)
+      : done({.output = "this agent runs no scripts, because it was started without --script-checks"});
 }
 
 void agent_driver::finish_probe(const services::probe& wanted, const services::probe_outcome& outcome) {

@@ -54,7 +54,7 @@ result<void> add_definition(catalog::service_edit edit, catalog::state& defined)
   const auto id = summary_of(edit).subject;
   const auto& tables = defined.services();
   if ((added != nullptr ? tables.find_instance(id) : tables.find_owner_of_check(id)) != nullptr) {
-    return fail(errc::invalid_argument, "it is defined twice");
+    return fail(errc::invalid_argument, "it is defined twice; give each service and each check its own id");
   }
   if (added != nullptr) added->wanted.caller = "localhost";
   std::vector<catalog::row> unused_rows;

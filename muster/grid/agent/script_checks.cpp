@@ -30,7 +30,10 @@ result<void> check_trusted_writers(const std::filesystem::path& whole, path_role
   // `exists` fails for a loop of symbolic links, which keeps the recursion below finite.
   std::error_code failure;
   if (!std::filesystem::exists(whole, failure) || ::lstat(whole.c_str(), &status) != 0) {
-    return fail(errc::permission_denied, "cannot check the owner and permissions of '{}'", whole.string());
+    return fail(errc::permission_denied,
+                "cannot check the owner and permissions of '{}'; make sure that it exists and that the agent's user "
+                "can access it",
+                whole.string());
   }
   if (whole.has_relative_path()) {
     if (auto above = check_trusted_writers(whole.parent_path(), path_role::ancestor); !above) return above;

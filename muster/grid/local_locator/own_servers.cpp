@@ -113,8 +113,8 @@ void own_servers::find_owner(const call_pointer& call, const registration& wante
     if (owner) return checks_callers_ ? check_caller(call, wanted, *owner) : carry_out(call, wanted, owner->status.id);
     if (!checks_callers_) return otherwise();
     refuse(call, wanted,
-           fmt::format("no server of this node has '{}'; under TLS, a program that was not deployed needs a "
-                       "certificate, and must register at the replicas' locator",
+           fmt::format("no server of this node has '{}' as its id or adapter id; under TLS, a program that was not "
+                       "deployed needs a certificate, and must register at the replicas' locator",
                        wanted.id));
   };
   node_.read([inbox = inbox_, wanted, decide](const grid_node::node& node) {

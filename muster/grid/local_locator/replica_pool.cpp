@@ -181,7 +181,8 @@ void replica_pool::handle_failure(const job_pointer& open, const replica_pointer
     open->refusers.insert(target);
     open->refusal = ice_answer::failure(refusal.unknown);
   } catch (const Ice::MemoryLimitException&) {
-    open->call->answer(ice_answer::failure("the answer exceeds the node's Ice.MessageSizeMax"));
+    open->call->answer(
+        ice_answer::failure("the answer exceeds the node's Ice.MessageSizeMax; raise that property on the node"));
   } catch (const Ice::ConnectFailedException&) {
     target->silent_since = std::min(target->silent_since, now - alone_delay);
   } catch (const Ice::Exception&) {

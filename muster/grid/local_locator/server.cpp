@@ -248,7 +248,9 @@ class threaded_server final : public server {
     if (answer_for_own_object(*call)) return;
     const auto from_table = [this, call, is_last] {
       if (const auto* known = answers_.find(call->request)) return call->answer({reply_status::ok, *known});
-      if (is_last) call->answer(ice_answer::failure("this node reaches no replica, and has no cached answer"));
+      if (is_last) {
+        call->answer(ice_answer::failure("this node reaches no replica, and has no cached answer; see the node's log"));
+      }
     };
     is_for_adapter(call->request) ? servers_->locate(call, own_servers::search::with_activation, from_table)
                                   : from_table();

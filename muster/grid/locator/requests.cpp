@@ -19,7 +19,7 @@ result<encapsulation> open_encapsulation(byte_view params) {
   const std::uint8_t major = in.u8();
   const std::uint8_t minor = in.u8();
   if (in.failed() || size < 0 || static_cast<std::size_t>(size) != params.size()) {
-    return fail(errc::corrupt, "the parameters are not one encapsulation");
+    return fail(errc::corrupt, "the request is malformed: its parameters are not a single Ice encapsulation");
   }
   if (major != 1 || minor > 1) {
     return fail(errc::incompatible, "encoding {}.{} is not supported; use 1.0 or 1.1", major, minor);
@@ -34,7 +34,7 @@ result<request<Params>> read_request(byte_view params, Read&& read) {
   if (!opened) return fail(std::move(opened.error()));
   request<Params> out{opened->version, {}};
   if (result<void> outcome = read(opened->in, out); !outcome) return fail(std::move(outcome.error()));
-  if (opened->in.failed()) return fail(errc::corrupt, "the parameters end too early");
+  if (opened->in.failed()) return fail(errc::corrupt, "the request is malformed: its parameters are truncated");
   if (!opened->in.at_end()) return fail(errc::corrupt, "the request has more bytes than the operation's parameters");
   return out;
 }

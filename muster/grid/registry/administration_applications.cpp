@@ -292,8 +292,9 @@ admin_result<std::shared_ptr<const IceGrid::ApplicationInfo>> administration::ap
 
 admin_result<IceGrid::ApplicationDescriptor> administration::default_templates() const {
   if (settings_.default_templates.empty()) {
-    return refuse(
-        {errc::not_found, "no default templates configured: set IceGrid.Registry.DefaultTemplates to their file"});
+    return refuse({errc::not_found,
+                   "no default templates configured: set IceGrid.Registry.DefaultTemplates to the path of an XML file "
+                   "with templates"});
   }
   auto templates = ports_.read_templates(settings_.default_templates);
   if (!templates) {

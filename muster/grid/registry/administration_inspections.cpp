@@ -14,7 +14,10 @@ admin_answer<node_protocol::inspection_result> with_type_check(admin_answer<Repl
   return [answer = std::move(answer)](const admin_result<node_protocol::inspection_result>& outcome) {
     if (!outcome) return answer(tl::unexpected{outcome.error()});
     if (const auto* reply = std::get_if<Reply>(&*outcome)) return answer(*reply);
-    answer(refuse({errc::corrupt, "the answer does not match the request"}, admin_failure::inspection_failed));
+    answer(refuse(
+        {errc::corrupt,
+         "the answer does not match the request; check that the nodes and replicas run compatible versions of Muster"},
+        admin_failure::inspection_failed));
   };
 }
 

@@ -28,9 +28,10 @@ admin_result<std::string> node_of(const published_state& state, const std::strin
 }
 
 tl::unexpected<admin_error> not_installed(const std::string& id, const std::string& node) {
-  return refuse({errc::unavailable, fmt::format("node `{}' does not have server `{}': a change of its application is "
-                                                "in progress, or the log says why it failed",
-                                                node, id)});
+  return refuse({errc::unavailable,
+                 fmt::format("node `{}' does not have server `{}': a change of its application is "
+                             "in progress, or the installation has failed; see `muster status` and the node's log",
+                             node, id)});
 }
 
 /// Whether the node is active, or is *awaited* (this replica expects its first report within seconds), or is named by

@@ -173,7 +173,8 @@ void allocations::start_server(session::session_id caller, const Ice::Identity& 
   if (const auto state = ports_.states.current();
       state->is_moving && state->nodes.nodes.find(server->node) == nullptr) {
     ports_.strand.post([this, caller, id] { release_now(caller, id, [](const result<void>&) {}); });
-    return done(fail(errc::unavailable, "server '{}' cannot start for a session until node '{}' has moved from IceGrid",
+    return done(fail(errc::unavailable,
+                     "server '{}' cannot start for a session until node '{}' has been migrated from IceGrid",
                      server->id, server->node));
   }
   ports_.nodes.send(server->node, node_protocol::start_server{server->id},
@@ -187,7 +188,9 @@ void allocations::start_server(session::session_id caller, const Ice::Identity& 
 result<bytes> allocations::finish_start(session::session_id caller, const Ice::Identity& id,
                                         const deployment::request_outcome& outcome) {
   if (!table_.objects_of(caller).contains(id)) {
-    return fail(errc::unavailable, "the allocation ended while its server was starting");
+    return fail(errc::unavailable,
+                "the allocation ended while its server was starting, because the object was released or removed, or "
+                "the session ended");
   }
   if (outcome || outcome.error().origin == deployment::failure_origin::node) return proxy_of(id);
   const auto state = ports_.states.current();

@@ -114,8 +114,9 @@ result<void> catalog_machine::stage_proposal(replication::serial number, bytes& 
     *decoded = std::move(*replacement);
     change = catalog::encode(*decoded);
     if (change.size() > updated_application_bytes_max) {
-      return fail(errc::invalid_argument, "the updated application would have {} bytes; the limit is {}", change.size(),
-                  updated_application_bytes_max);
+      return fail(errc::invalid_argument,
+                  "the updated application would have {} bytes; the limit is {}, so split it into several applications",
+                  change.size(), updated_application_bytes_max);
     }
   }
   auto applied = catalog::apply(staged_, *decoded, number.value(), step_rows_);

@@ -101,7 +101,9 @@ result<void> instance_registry::admit_external(catalog::service_edit& wanted) co
 result<void> instance_registry::admit(const requester& caller, catalog::check_definition& check) const {
   const auto target = target_of(check);
   if (!target) return {};
-  if (ports_.prober == nullptr) return fail(errc::unsupported, "this replica runs no checks; use a TTL");
+  if (ports_.prober == nullptr) {
+    return fail(errc::unsupported, "this replica cannot run HTTP, TCP or gRPC checks; use a TTL check");
+  }
   const auto own = ports_.prober->own_machine();
   // A host name is not checked here. Its addresses are checked each time the check runs.
   const auto address = config::parse_ip_address(target->host);

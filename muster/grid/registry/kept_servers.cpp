@@ -82,13 +82,13 @@ result<void> check_spares_kept_servers(const published_state& state, const IceGr
            (service.instances.size() == 1 && changes.restarted.contains(service.instances.front().server));
   });
   for (const auto& found : find_outages(services, {rollout::disruption::kind::removal, changes.stopped}, {})) {
-    const auto cause = "this deployment differs from the servers that nodes have kept, and " + to_string(found);
+    const auto cause =
+        "this deployment differs from the application's servers that are still running, and " + to_string(found);
     if (!startable_services.contains(in_lower_case(found.service))) {
-      return fail(
-          errc::conflict,
-          "{}; its own nodes are down or drained, or their disks fail, so bring one of them back, or deploy the "
-          "version that is running",
-          cause);
+      return fail(errc::conflict,
+                  "{}; the nodes for its new servers are down or drained, or have failing disks, so bring one of them "
+                  "back, or deploy the version that is running",
+                  cause);
     }
     if (accepts_outage) continue;
     return fail(errc::conflict,

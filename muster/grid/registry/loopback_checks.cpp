@@ -80,7 +80,10 @@ void loopback_checks::run_for_master(const std::string& check_id, const node_pro
   auto check = owner != nullptr ? owner->find_check(check_id)->definition : catalog::check_definition{};
   const auto target = target_of(check);
   if (!target || prober_ == nullptr || check.origin.address != origin_at(publisher_.own_endpoints()).address) {
-    return done(fail(errc::not_found, "this replica does not run the check '{}'", check_id));
+    return done(fail(
+        errc::not_found,
+        "this replica does not run the check '{}', because the check is unknown here or assigned to another replica",
+        check_id));
   }
   if (check.timeout_ms == 0 || check.timeout_ms > delegated_timeout_ms_max) check.timeout_ms = delegated_timeout_ms_max;
   run_here({.key = check_id, .check = std::move(check), .targets = {*target}},

@@ -7,7 +7,8 @@ namespace muster::registry {
 result<void> published_state::check_master_runs(catalog::release needed) const {
   const auto* master = replicas->find(master_name);
   if (master == nullptr || catalog::is_at_least(master->condition.version, needed)) return {};
-  return fail(errc::incompatible, "the master is too old for this request; upgrade it");
+  return fail(errc::incompatible, "the master is too old for this request; upgrade it to Muster {} or later",
+              catalog::to_string(needed));
 }
 namespace {
 

@@ -362,8 +362,10 @@ void publisher::set_replicas(std::shared_ptr<const replication::replica_set> rep
       // The "card" in the event's name is `info.endpoints`, the replica's encoded list of endpoints.
       log_.write(event{severity::warning, "replica_card_unreadable"}
                      .with("replica", info.name)
-                     .with("message", "cannot read the endpoints of that replica (compare the versions): " +
-                                          endpoints.error().message));
+                     .with("message",
+                           "cannot read the endpoints that another replica has announced (check that it runs a "
+                           "compatible version of Muster): " +
+                               endpoints.error().message));
       continue;
     }
     endpoints->published.name = info.name;

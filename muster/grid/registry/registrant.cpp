@@ -57,7 +57,8 @@ registration_outcome may_speak_for(const registrant& caller, const descriptor::s
       {registration_failure::unavailable,
        fmt::format("server '{0}' runs on node '{1}', so {2} at {3} may not change its registration; that needs a "
                    "certificate named '{0}' or '{1}'",
-                   server.id, server.node, caller.name.empty() ? "a caller without a name" : "'" + caller.name + "'",
+                   server.id, server.node,
+                   caller.name.empty() ? "a caller without a certificate name" : "'" + caller.name + "'",
                    caller.address)}};
 }
 

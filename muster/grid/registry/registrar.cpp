@@ -210,7 +210,8 @@ void registrar::take_forwarded(replication::peer_id from, Registration registrat
   strand_.post([this, from, registration = std::move(registration), done = std::move(done)]() mutable {
     if (!driver_.replica().is_active_slave(from)) {
       return done(tl::unexpected<registration_refusal>{
-          {registration_failure::unavailable, "only an active slave of this master may forward a registration"}});
+          {registration_failure::unavailable,
+           "only an active slave of this master may forward a registration; try again when the slave has caught up"}});
     }
     if (auto allowed = check_caller(registration); !allowed) return done(std::move(allowed));
     if (!pass_to_node(registration, done)) register_on_master(std::move(registration), std::move(done));

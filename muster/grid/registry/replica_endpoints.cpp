@@ -97,7 +97,7 @@ result<replica_endpoints> decode_replica_endpoints(byte_view input) {
   byte_reader in{input};
   replica_endpoints endpoints;
   if (const auto version = in.u8(); version < endpoints_version) {
-    return fail(errc::corrupt, "the encoded endpoints of a replica have no version");
+    return fail(errc::corrupt, "the encoded endpoints of a replica are corrupt: the format version is missing");
   }
   endpoints.published.name = in.string();
   endpoints.host = in.string();
@@ -109,7 +109,7 @@ result<replica_endpoints> decode_replica_endpoints(byte_view input) {
     *proxy = std::move(*decoded);
   }
   endpoints.published.has_user_account_mapper = in.u8() != 0;
-  if (in.failed()) return fail(errc::corrupt, "the encoded endpoints of a replica end too early");
+  if (in.failed()) return fail(errc::corrupt, "the encoded endpoints of a replica are truncated");
   auto& condition = endpoints.condition;  // if an older release omits these strings, they are read as empty
   for (auto* text : {&condition.version, &condition.disk_warning, &condition.certificate_warning}) *text = in.string();
   for (auto count = in.u64(); count != 0 && !in.failed(); --count) endpoints.driven_rollouts.push_back(in.u64());

@@ -20,7 +20,10 @@ void replica_inspections::handle_forwarded(replication::peer_id from, node_proto
                                            const node_protocol::inspection_done& done) {
   auto answer = [this, from, request = std::move(request), done] {
     if (driver_.replica().master_peer() != from) {
-      return done(fail(errc::permission_denied, "replica '{}' answers only its master", own_name_));
+      return done(fail(
+          errc::permission_denied,
+          "replica '{}' answers only its master; to inspect that replica, open a session with it or with its master",
+          own_name_));
     }
     const auto* call = std::get_if<node_protocol::facet_call>(&request);
     call != nullptr && call->facet == check_facet ? run_check_(call->operation, done) : inspect_self_(request, done);

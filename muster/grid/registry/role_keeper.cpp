@@ -56,8 +56,8 @@ void role_keeper::listen_to_nodes(instant now) {
     const auto seen = to_history(replica.history().database, node.value->history);
     if (!compare(replica.history(), seen).is_successor()) continue;
     trouble = fmt::format(
-        "node '{}' has seen a master in the later term {}, but this master cannot reach that replica; restart it or "
-        "restore the network to it",
+        "node '{}' has seen a master in the later term {}, but this master cannot reach that replica; restart that "
+        "replica or restore the network to it",
         node.id(), seen.terms.current());
     break;
   }
@@ -92,7 +92,9 @@ void role_keeper::promote_here(const std::string& name, bool force, const change
   if (!force && would_replace_master(name)) {
     if (const auto checked = check_against_nodes(); !checked) return answer(fail(checked.error()));
     if (ports_.strand.now() < nodes_arrive_at_) {
-      if (held_promotion_) return answer(fail(errc::conflict, "replica '{}' is being promoted; try again", name));
+      if (held_promotion_) {
+        return answer(fail(errc::conflict, "replica '{}' is being promoted; try again in a few seconds", name));
+      }
       held_promotion_ = [=, this] { promote_here(name, force, answer); };
       return;
     }
@@ -200,7 +202,9 @@ void role_keeper::retire(const std::string& name, done answer) {
   ports_.strand.post([this, name, answer = std::move(answer)] {
     const auto views = ports_.publisher.replica_views();
     const auto found = std::ranges::find(views, name, &problems::replica_view::name);
-    if (found == views.end()) return answer(fail(errc::not_found, "no replica is named '{}'", name));
+    if (found == views.end()) {
+      return answer(fail(errc::not_found, "no replica is named '{}'; see `muster replicas list`", name));
+    }
     if (found->presence != problems::replica_presence::missing) {
       return answer(fail(errc::conflict, "replica '{}' is running; stop it first", name));
     }

@@ -141,7 +141,7 @@ void rollout_driver::finish(rollout::ending answers) {
 
 result<void> rollout_driver::check_still_in_charge(const published_state& state) const {
   if (state.term != term_ || state.role != replication::role::master || core_.outcome()) {
-    return fail(errc::not_master, "the master has changed during the rollout");
+    return fail(errc::not_master, "the master has changed during the rollout; see `muster app rollouts`");
   }
   if (record().is_restart() || application_in(state) != nullptr) return {};
   return fail(errc::conflict, "another change of the application has ended the rollout");

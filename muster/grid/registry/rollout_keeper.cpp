@@ -127,7 +127,8 @@ void rollout_keeper::begin(const requester& caller, result<rollout::record> plan
   }
   if (const auto& id = planned->id; !id.empty()) {
     const auto usable =
-        drives(id) ? fail(errc::already_exists, "rollout '{}' is running", id) : check_new_id(*replica_.current(), id);
+        drives(id) ? fail(errc::already_exists, "rollout '{}' is running; choose another id for a new rollout", id)
+                   : check_new_id(*replica_.current(), id);
     if (!usable) return answer(refuse(usable.error()));
   }
   sign(*planned, caller);

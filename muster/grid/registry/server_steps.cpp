@@ -129,7 +129,9 @@ void check_next_start(service& replica, const descriptor::server_entry& next, co
   if (node == nullptr) return conclude(fail(errc::unavailable, "the node is down"));
   if (node->protocol_version < node_protocol::version_with_start_checks) return conclude({});
   // The plan may hold secrets, so it goes only to a node that may run programs.
-  if (!node->may_run_programs) return conclude(fail(errc::unavailable, "its certificate lets it run no programs"));
+  if (!node->may_run_programs) {
+    return conclude(fail(errc::unavailable, "the node's certificate does not allow it to run programs"));
+  }
   auto plan = descriptor::make_plan(next, node->facts, state->nodes.owner_of(next.id));
   if (!plan) return conclude(fail(plan.error()));
   replica.nodes().send(next.node, node_protocol::check_start{*std::move(plan)}, [conclude](const auto& outcome) {

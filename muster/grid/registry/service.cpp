@@ -332,9 +332,10 @@ void service::propose_here(catalog::change change, change_done done) {
                      "--tls instead of --insecure"));
   }
   if (current()->is_moving && (deploys(change) || std::holds_alternative<catalog::remove_application>(change))) {
-    return done(fail(errc::conflict,
-                     "applications cannot change during the move from IceGrid, because IceGrid's nodes would delete "
-                     "the servers that IceGrid's registry does not know; finish the move first"));
+    return done(
+        fail(errc::conflict,
+             "applications cannot change during the migration from IceGrid, because IceGrid's nodes would delete "
+             "the servers that IceGrid's registry does not know; finish the migration first"));
   }
   if (deploys(change) && !check_all_run(catalog::release_with::strategies)) catalog::omit_strategy(change);
   const auto checked = publisher_.check_all_run(catalog::version_needed_for(change));

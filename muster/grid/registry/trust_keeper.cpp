@@ -40,7 +40,7 @@ result<void> trust_keeper::revoke_here(const requester& caller, const std::strin
   if (is_closed_) return fail(errc::unavailable, "this replica is shutting down");
   if (!enforce_) {
     return fail(errc::conflict,
-                "this grid has no roles, so it cannot identify or revoke a machine by its certificate; see `muster "
+                "this grid has no roles in its certificates, so it cannot identify or revoke a machine; see `muster "
                 "agent --tls`, or Muster.Tls.RequireRoles");
   }
   // Also revoke the newest certificate that the machine has presented. Its issue time may be in the future, because the

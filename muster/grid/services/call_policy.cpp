@@ -71,10 +71,13 @@ result<void> agent_may_call(const config::ip_address& target, std::uint16_t port
                             const forbidden_targets& forbidden) {
   if (auto allowed = check_not_metadata(target); !allowed) return allowed;
   if (is_link_local(target)) {
-    return fail(errc::permission_denied, "a check may not call the link-local address {}", to_text(target));
+    return fail(errc::permission_denied,
+                "a check may not call the link-local address {}; use another address of the instance, or a TTL check",
+                to_text(target));
   }
   if (std::ranges::any_of(forbidden.arbiter_urls, [&](const auto& url) { return is_arbiter_at(url, target, port); })) {
-    return fail(errc::permission_denied, "a check may not call port {}, where the arbiter listens", port);
+    return fail(errc::permission_denied,
+                "a check may not call port {}, where the arbiter listens; use another port, or a TTL check", port);
   }
   if (own.has(target)) {
     if (!origin.machine.empty()) return {};

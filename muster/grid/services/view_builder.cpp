@@ -193,11 +193,12 @@ void view_builder::admit(const place& at, instance next) {
     return put(at, std::move(next));
   }
   if (!excluded_.contains(at)) {
-    events_.push_back(event{severity::warning, "instance_excluded"}
-                          .with("service", next.record->instance.name)
-                          .with("instance", next.id())
-                          .with("source", to_string(next.source))
-                          .with("message", allowed.error().message));
+    events_.push_back(
+        event{severity::warning, "instance_excluded"}
+            .with("service", next.record->instance.name)
+            .with("instance", next.id())
+            .with("source", to_string(next.source))
+            .with("message", "the instance is hidden from service discovery, because " + allowed.error().message));
   }
   erase(at);
   next.history.clear();

@@ -149,7 +149,7 @@ result<os::port_checker*> check_runner::checker() {
   try {
     if (started_ == nullptr) started_ = &checker_.emplace();
   } catch (const std::system_error& failure) {
-    return fail(errc::limit_exceeded, "{}", std::string_view{failure.what()});
+    return fail(errc::limit_exceeded, "cannot start the health checker: {}", std::string_view{failure.what()});
   }
   return started_;
 }

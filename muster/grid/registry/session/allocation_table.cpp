@@ -25,11 +25,13 @@ allocation_ticket allocation_table::handle_request(session_id requester, const a
   serve({{ticket, &queues_.at(target)}});
   // The limits are checked last, so that a session gets a free object even if too many requests are waiting.
   if (tickets.size() > limits_.waiting_per_session_max) {
-    finish(ticket,
-           fail(errc::limit_exceeded, "{} allocations of this session are already waiting", tickets.size() - 1));
+    finish(ticket, fail(errc::limit_exceeded,
+                        "{} allocations of this session are already waiting, which is the limit; try again later",
+                        tickets.size() - 1));
   } else if (waiters_.size() > limits_.waiting_max) {
-    finish(ticket,
-           fail(errc::limit_exceeded, "{} allocations are already waiting at this registry", limits_.waiting_max));
+    finish(ticket, fail(errc::limit_exceeded,
+                        "{} allocations are already waiting at this registry, which is the limit; try again later",
+                        limits_.waiting_max));
   }
   return ticket;
 }

@@ -33,9 +33,11 @@ TEST_F(allocating, refuses_too_many_waiters_but_still_grants_free_objects) {
   EXPECT_EQ(allocate(1, seat_), "seat");
   EXPECT_EQ(allocate(2, seat_), "waits");
   EXPECT_EQ(allocate(2, seat_), "waits");
-  EXPECT_EQ(allocate(2, seat_), "2 allocations of this session are already waiting");
+  EXPECT_EQ(allocate(2, seat_),
+            "2 allocations of this session are already waiting, which is the limit; try again later");
   EXPECT_EQ(allocate(3, seat_), "waits");
-  EXPECT_EQ(allocate(4, seat_), "3 allocations are already waiting at this registry");
+  EXPECT_EQ(allocate(4, seat_),
+            "3 allocations are already waiting at this registry, which is the limit; try again later");
   EXPECT_EQ(allocate(2, "::Seat"), "stool");
 }
 

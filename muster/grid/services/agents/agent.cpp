@@ -109,7 +109,9 @@ void agent::handle_session(const session_event& happened, instant now) {
   send({link}, unsubscribe{});
   closes_at_.emplace(now + session_retry_delay, link);
   ready_.events.push_back(event{severity::error, "replica_unreadable"}.with(
-      "message", "cannot read a replica's message (upgrade the older machine): " + message.error().message));
+      "message",
+      "cannot read a replica's message (upgrade Muster on this agent or on the replica, whichever is older): " +
+          message.error().message));
 }
 
 void agent::receive(link_id link, to_agent message, instant now) {
@@ -119,7 +121,8 @@ void agent::receive(link_id link, to_agent message, instant now) {
                    replicas_.handle_closed(link, now);
                    closes_at_.emplace(now + session_retry_delay, link);
                    if (std::exchange(logged_rejection_, refused.reason) == refused.reason) return;
-                   ready_.events.push_back(event{severity::error, "agent_refused"}.with("message", refused.reason));
+                   ready_.events.push_back(event{severity::error, "agent_refused"}.with(
+                       "message", "a replica has rejected this agent, which will keep retrying: " + refused.reason));
                  },
                  [&](census& counted) { replicas_.handle_census(link, counted, now); },
                  [&](grid_facts& facts) {

@@ -23,7 +23,9 @@ result<void> directory::handle_report(const std::string& agent, versioned_report
   restore(agent, now);
   const bool is_new = !agents_.contains(agent);
   if ((is_new || report.is_whole) && !(report.is_whole && report.host)) {
-    return fail(errc::invalid_argument, "the agent's first report does not contain its full state");
+    return fail(errc::invalid_argument,
+                "the agent's first report does not contain its full state; check that the agent and the replica run "
+                "compatible versions of Muster");
   }
   if (is_new && agents_.size() >= agents_max) {
     return fail(errc::limit_exceeded, "this replica has reached its limit of {} agents", agents_max);
@@ -61,7 +63,8 @@ void directory::show_instances(const std::string& agent, machine_report report, 
     auto valid = check_rules(record);
     shown.instances.erase(record.instance.id);
     if (valid && shown.instances.size() >= catalog::agent_instances_max) {
-      valid = fail(errc::limit_exceeded, "the agent has too many instances");
+      valid =
+          fail(errc::limit_exceeded, "the agent has too many instances; the limit is {}", catalog::agent_instances_max);
     }
     if (valid) {
       const auto content = std::make_shared<const catalog::registration>(std::move(record));

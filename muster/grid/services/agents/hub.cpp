@@ -69,7 +69,9 @@ result<void> hub::receive(const std::string& agent, session& from, byte_view con
     if (versioned != nullptr) feed_.use_stamps(link);
     const auto* first = versioned != nullptr ? &versioned->report : std::get_if<machine_report>(&*message);
     if (first == nullptr || !first->is_whole) {
-      return fail(errc::invalid_argument, "the agent began without a full report");
+      return fail(errc::invalid_argument,
+                  "the agent's first message is not a full report of its state; check that the agent and the replica "
+                  "run compatible versions of Muster");
     }
     newcomers_.push_back(link);
   }

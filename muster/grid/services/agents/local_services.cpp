@@ -38,7 +38,10 @@ result<void> prepare(catalog::service_edit& edit, std::string_view source) {
     added->check.definition.remove_after_ms = 0;  // there is no instance to remove
   }
   for (auto* check : services::checks_in(edit)) {
-    if (check->id == presence_check_id) return fail(errc::invalid_argument, "the id '{}' is reserved", check->id);
+    if (check->id == presence_check_id) {
+      return fail(errc::invalid_argument, "the id '{}' is reserved for the agent's built-in check; use another id",
+                  check->id);
+    }
     check->origin.address = source;
   }
   return {};
@@ -182,9 +185,10 @@ void local_services::handle_stored(const result<void>& outcome, instant now) {
   auto written = std::exchange(being_stored_, std::nullopt);
   auto done = std::exchange(writing_, {});
   if (std::exchange(has_disk_failed_, !outcome) != !outcome) {
-    ready_.events.push_back(outcome
-                                ? event{severity::info, "storage_recovered"}
-                                : event{severity::error, "storage_refused"}.with("message", outcome.error().message));
+    ready_.events.push_back(
+        outcome ? event{severity::info, "storage_recovered"}
+                : event{severity::error, "storage_refused"}.with(
+                      "message", "the agent cannot store registrations (check the disk): " + outcome.error().message));
   }
   if (outcome && written) {
     stored_ = *std::move(written);
@@ -219,8 +223,10 @@ void local_services::roll_back(const batch& failed) {
   // The rollback may also have undone definitions from files, which were already accepted. Apply them again.
   if (const auto defined = failed.defined ? define(*failed.defined) : result<void>{}; !defined) {
     ready_.events.push_back(event{severity::error, "definitions_lost"}.with(
-        "message", "a failed write has undone definitions from files; check the disk, and reload the agent: " +
-                       defined.error().message));
+        "message",
+        "the services from the definition files could not be applied again after a failed disk write; check the disk, "
+        "and reload the agent: " +
+            defined.error().message));
   }
 }
 

@@ -29,11 +29,12 @@ finding kept_finding(std::string_view node, const std::map<std::string, std::str
     names.push_back(fmt::format("'{}' of application '{}'", server, application));
   }
   return {kind::servers_kept,
-          fmt::format("node '{}' keeps server {}{}, whose deployment the master lacks; restore each application with "
-                      "`muster backup restore DIR`, or deploy the running version on the same nodes with `muster run "
-                      "--on` or `muster app sync`; or stop it as in `muster app remove {}`",
-                      node, fmt::join(names, ", "), names.size() < kept.size() ? " and more" : "",
-                      shell_word(kept.begin()->second))};
+          fmt::format(
+              "node '{}' keeps server {}{}, whose deployment the master lacks; for each application, either restore it "
+              "with `muster backup restore DIR`, or deploy the running version on the same nodes with `muster run "
+              "--on` or `muster app sync`, or stop its servers with a command like `muster app remove {}`",
+              node, fmt::join(names, ", "), names.size() < kept.size() ? " and more" : "",
+              shell_word(kept.begin()->second))};
 }
 
 /// Reports a revocation that the node has stored but this replica lacks. Replicas accept no revocations from client
@@ -48,8 +49,8 @@ std::optional<finding> find_lost_revocation(std::string_view node, const deploym
   for (const auto& entry : **stored) {
     if (trust::includes(*grid.revoked, entry)) continue;
     return finding{kind::revocation_missing,
-                   fmt::format("node '{0}' knows that '{1}' was revoked, and this replica does not; if that is true, "
-                               "run `muster nodes revoke {3} --until {2}`",
+                   fmt::format("node '{0}' knows that '{1}' was revoked, and this replica does not; if that revocation "
+                               "was intended, run `muster nodes revoke {3} --until {2}`",
                                node, entry.first, entry.second, shell_word(entry.first))};
   }
   return std::nullopt;
@@ -120,8 +121,8 @@ findings examine_replica(const replica_view& replica, own_address observer) {
   } else if (replica.presence == replica_presence::missing) {
     const std::string_view hint =
         replica.may_ignore_copy && replica.refusal.empty()
-            ? ", which runs on a copied or restored database; if the master has moved to a new address, add that to "
-              "the slave's --join or Ice.Default.Locator and restart the slave"
+            ? ", which runs on a copied or restored database; if the master has moved to a new address, add that "
+              "address to the slave's --join or Ice.Default.Locator and restart the slave"
             : "";
     add(kind::slave_missing,
         fmt::format("is not connected to the master{}; if it is retired, use `muster replicas forget {}`", hint,
@@ -200,9 +201,11 @@ findings examine_node(std::string_view name, bool is_needed, bool is_lost, const
     }
     if (is_needed && !node->may_run_programs) {
       out.push_back(
-          {kind::installation_failed, fmt::format("node '{}' has servers, but its certificate does not allow it to run "
-                                                  "programs; create one without --no-programs, or move the servers",
-                                                  name)});
+          {kind::installation_failed,
+           fmt::format(
+               "node '{}' has servers, but its certificate does not allow it to run "
+               "programs; create one with `muster tls certificate` and without --no-programs, or move the servers",
+               name)});
     }
   }
   return out;
