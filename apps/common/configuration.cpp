@@ -108,10 +108,10 @@ result<void> choose_instance_name(configuration& loaded, const config::start_opt
 void warn_of_unknown_ice_properties(configuration& loaded) {
   for (const auto& [name, value] : loaded.properties) {
     if (name.starts_with("IceGrid.") || !ice::is_unknown_to_ice(name)) continue;
-    loaded.warnings.push_back(name +
-                              (config::is_property_of_ice_38(name)
-                                   ? " has no effect, because it is a property of Ice 3.8 that has no translation here"
-                                   : " is not a property of Ice; check its spelling"));
+    loaded.warnings.push_back(
+        name + (config::is_property_of_ice_38(name)
+                    ? " has no effect, because it is a property of Ice 3.8 that Muster cannot translate to Ice 3.7"
+                    : " is not a property of Ice; check its spelling"));
   }
 }
 

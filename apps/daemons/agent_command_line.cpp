@@ -79,7 +79,7 @@ result<void> check_combination(const agent_command_line& line) {
     return refuse("--dev runs alone and keeps nothing, so it takes no --join, --etcd, --data or --tls; use --server");
   }
   if (!given.is_dev && !given.is_server && given.join.empty()) {
-    return refuse("give --dev to try it, --server to create a grid, or --join with the address of a server");
+    return refuse("give --dev to try Muster, --server to create a grid, or --join with the address of a server agent");
   }
   if (!given.is_server && !given.etcd.empty()) return refuse("--etcd: this option needs --server");
   if (!given.is_server && (line.start.force || line.start.read_only || line.start.initialise_from_replica)) {

@@ -103,10 +103,10 @@ result<std::string> default_bind_of(const std::vector<agent_plan::server_address
   if (!os::is_well_formed_host(unreached)) {
     return fail(errc::invalid_argument, "--join {}: expected a host name or an IP address", unreached);
   }
-  return fail(
-      errc::unavailable,
-      "--join {}: this machine cannot resolve that host, or has no route to it; give its own address with --bind",
-      unreached);
+  return fail(errc::unavailable,
+              "--join {}: this machine cannot resolve that host, or has no route to it; check the host, or give this "
+              "machine's own address with --bind",
+              unreached);
 }
 
 result<void> check_reach(const agent_plan& plan) {
@@ -176,8 +176,9 @@ result<void> plan_identity(agent_plan& plan) {
   plan.may_run_programs = certified->may_run_programs;
   if (options.name.empty()) options.name = certified->name;
   if (options.name != certified->name) {
-    return fail(errc::invalid_argument, "--name {}: the certificate in '{}' was made for '{}'", options.name,
-                options.tls, certified->name);
+    return fail(errc::invalid_argument,
+                "--name {}: the certificate in '{}' was made for '{}'; omit --name, or use this machine's certificate",
+                options.name, options.tls, certified->name);
   }
   if (!options.is_server || certified->role == os::machine_role::server) return {};
   return fail(

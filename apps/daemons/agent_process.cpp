@@ -129,7 +129,9 @@ result<void> agent_process::start_https(const config::property_map& properties,
                                         const Ice::CommunicatorPtr& communicator) {
   if (!settings_.https) return {};
   auto* certificate = ice::tls_context_of(communicator);
-  if (certificate == nullptr) return fail(errc::invalid_argument, "the plug-in IceSSL is not loaded");
+  if (certificate == nullptr) {
+    return fail(errc::invalid_argument, "the plug-in IceSSL is not loaded; start the agent with --tls");
+  }
   auto server = start_http(*settings_.https, certificate);
   if (!server) return fail(server.error());
   https_ = *std::move(server);

@@ -52,7 +52,8 @@ auto node_driver::input_callback(Handle handle) {
 
 result<void> node_driver::open() {
   const auto on_trash_failed = [this](const error& cause) {
-    log_.write(event{severity::warning, "trash_not_emptied"}.with("message", cause.message));
+    log_.write(event{severity::warning, "trash_not_emptied"}.with(
+        "message", cause.message + "; the files of removed servers still use disk space"));
   };
   const auto on_output_lost = [this](const error& cause) {
     log_.write(event{severity::warning, "output_not_kept"}.with("message", cause.message));

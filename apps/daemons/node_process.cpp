@@ -100,7 +100,8 @@ os::passed_sockets node_process::hand_over() {
 result<void> node_process::check() {
   if (auto opened = open_communicator(); !opened) return opened;
   if (settings_.agent && settings_.agent->https && ice::tls_context_of(communicator_) == nullptr) {
-    return fail(errc::invalid_argument, "Muster.Agent.Https.Endpoint: the plug-in IceSSL is not loaded");
+    return fail(errc::invalid_argument,
+                "Muster.Agent.Https.Endpoint: the plug-in IceSSL is not loaded; start the agent with --tls");
   }
   // Reject an unusable certificate, unless the running daemon's is unusable too: then a reload loses nothing, and an
   // upgrade must stay possible. An older daemon does not report its certificate's state. In that case, reject only if
@@ -208,7 +209,10 @@ result<void> node_process::open_registry() {
   // delay, so that its next start tries the replica again.
   registry_.reset();
   const auto& reason = opened.error().message;
-  log_.write(event{severity::error, "replica_not_started"}.with("message", reason));
+  log_.write(event{severity::error, "replica_not_started"}.with(
+      "message",
+      fmt::format("{}; the agent runs without its replica, and exits in {} s so that its next start can try again",
+                  reason, replica_retry_delay.count())));
   auto& timer = replica_retry_.emplace(os::strand::options{.name = "replica retry"});
   timer.at(timer.now() + replica_retry_delay, [this, reason] { lifetime_.end(reason); });
   return {};
@@ -344,7 +348,10 @@ void node_process::deploy() {
   const auto may_pass = [](errc code) { return code == errc::unavailable || code == errc::locked; };
   auto outcome = attempt();
   for (bool is_first = true; !outcome && may_pass(outcome.error().code); is_first = false) {
-    if (is_first) log_.write(event{severity::warning, "deploy_waits"}.with("message", outcome.error().message));
+    if (is_first) {
+      log_.write(event{severity::warning, "deploy_waits"}.with(
+          "message", outcome.error().message + "; the node keeps retrying --deploy"));
+    }
     // Report readiness without waiting for the update lock, which an administrator may hold for hours. The stored
     // application is served meanwhile.
     if (outcome.error().code == errc::locked) print_ready_lines();

@@ -88,7 +88,8 @@ result<void> check_ports(const config::node_settings& settings, const config::pr
   for (const auto& wanted : listeners_of(settings, properties)) {
     const auto [owner, is_free] = owners.try_emplace({wanted.host, wanted.port}, wanted.property);
     if (!is_free && wanted.port != 0) {
-      return fail(errc::invalid_argument, "{} and {} have the same port", owner->second, wanted.property);
+      return fail(errc::invalid_argument, "{} and {} have the same port; change one of them", owner->second,
+                  wanted.property);
     }
     if (auto checked = check_listener(wanted); !checked) return checked;
   }

@@ -369,7 +369,8 @@ void replica_core::pass_role_on() {
         // Try twice, because the first slave that is chosen may have just failed.
         service_->roles().hand_over(/*attempts=*/2, [this, done](const result<void>& outcome) {
           if (!outcome) {
-            log_.write(event{severity::warning, "handover_failed"}.with("message", outcome.error().message));
+            log_.write(event{severity::warning, "handover_failed"}.with(
+                "message", "the master stops without a completed switchover: " + outcome.error().message));
           }
           done();
         });
@@ -413,7 +414,9 @@ result<void> replica_front_ends::open_http(os::http_routes pages) {
   if (!http) return {};
   auto* certificate = http->uses_tls ? ice::tls_context_of(setup_.communicator) : nullptr;
   if (http->uses_tls && certificate == nullptr) {
-    return fail(errc::invalid_argument, "Muster.Registry.Http.Tls=1: the plug-in IceSSL is not loaded");
+    return fail(
+        errc::invalid_argument,
+        "Muster.Registry.Http.Tls=1: the plug-in IceSSL is not loaded; set Ice.Plugin.IceSSL=IceSSL:createIceSSL");
   }
   auto server = os::http_server::start({.host = http->host,
                                         .port = http->port,

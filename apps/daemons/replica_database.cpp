@@ -40,7 +40,8 @@ result<void> handle_damage(const os::data_directory& directory, const config::re
     return {};
   }
   if (repaired.error().code != errc::corrupt) {
-    return fail(repaired.error().code, "{}; its repair has failed: {}", damage.message, repaired.error().message);
+    return fail(repaired.error().code, "{}; the automatic repair has failed: {}", damage.message,
+                repaired.error().message);
   }
   const auto meta = os::verified_meta_of(directory);
   if (!meta) return fail(meta.error());
@@ -54,7 +55,10 @@ result<void> handle_damage(const os::data_directory& directory, const config::re
                 damage.message);
   }
   const auto kept = os::set_database_aside(directory, *meta);
-  if (!kept) return fail(kept.error().code, "{}; it cannot be set aside: {}", damage.message, kept.error().message);
+  if (!kept) {
+    return fail(kept.error().code, "{}; the corrupt database cannot be set aside: {}", damage.message,
+                kept.error().message);
+  }
   report(event{severity::error, "database_damaged"}, *kept, "this replica must copy the data from another replica");
   return {};
 }

@@ -182,7 +182,10 @@ int run_agent(std::string_view program, const std::vector<std::string>& argument
     return process;
   };
   const auto check_configuration = [&]() -> result<void> {
-    if (plan->options.is_dev) return fail(errc::unsupported, "--dev keeps nothing, so it cannot be reloaded");
+    if (plan->options.is_dev) {
+      return fail(errc::unsupported,
+                  "--dev keeps nothing, so it cannot be reloaded; stop the agent and start it again");
+    }
     auto next_plan = plan_agent(*line);
     if (auto usable = next_plan.and_then(check_addresses); !usable) return usable;
     return load(*next_plan).and_then([&](const configuration& next) {

@@ -82,7 +82,7 @@ result<std::string> verb_parser::read(std::span<const std::string> arguments) {
   if (properties_ != nullptr) std::tie(*properties_, options) = split_properties(arguments);
   const bool has_operands = std::ranges::any_of(get_options(), &CLI::Option::get_positional);
   const auto stray_message = fmt::format("this verb takes {}; {} --help explains it",
-                                         has_operands ? "no further word" : "only options", full_name_);
+                                         has_operands ? "no further argument" : "only options", full_name_);
   auto status = parse_options(*this, full_name_, std::move(options), stray_message);
   if (status && finish_) status = finish_();
   return status.map([] { return std::string{}; });

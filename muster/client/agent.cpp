@@ -37,7 +37,9 @@ result<config::instance_list> follow_for_seeds(const std::string& service, std::
 }  // namespace
 
 result<void> registration::status(any_duration patience) const {
-  if (!renewer_) return fail(errc::not_found, "this handle has no registration");
+  if (!renewer_) {
+    return fail(errc::not_found, "this handle has no registration; use a handle that agent::offer has returned");
+  }
   return renewer_->status(patience);
 }
 
@@ -54,7 +56,7 @@ agent::agent(const agent_options& options) {
 }
 
 registration agent::offer(service_instance instance, any_duration ttl) const {
-  if (instance.port == 0) throw refused{{errc::invalid_argument, "an offer needs a port"}};
+  if (instance.port == 0) throw refused{{errc::invalid_argument, "an offer needs a port; set service_instance::port"}};
   if (const duration length = ttl; length < std::chrono::seconds{1} || length > std::chrono::hours{24}) {
     throw refused{{errc::invalid_argument, "an offer's TTL must be from 1 s to 24 h"}};
   }

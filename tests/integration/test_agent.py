@@ -72,7 +72,7 @@ class OptionsTest(AgentTest):
     def test_options_that_make_no_sense_are_refused_in_one_line(self):
         server, agent = self.grid.certificate("a", "--server"), self.grid.certificate("n")
         for words, sentence in (
-                ([], "--dev to try it"),
+                ([], "--dev to try Muster"),
                 (["--dev", "--join", "127.0.0.1"], "--dev runs alone"),
                 (["--dev", "--data", self.folder], "keeps nothing"),
                 (["--dev", "--tls", server], "--tls"),

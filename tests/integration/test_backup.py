@@ -77,7 +77,7 @@ class AgentsTest(FoundedGridTest):
         self.founder.muster("app", "remove", "shop")
         program.unlink()
         self.assertIn("the restore is incomplete", self.backup("restore", status=1))
-        self.assertRegex(self.backup("restore", status=1), "'shop-1'.*\n.*servers are failing")
+        self.assertRegex(self.backup("restore", status=1), "'shop-1'.*\n.*servers listed above are failing")
         self.assertIn("'shop-1'", self.backup("restore", "--dry-run"))
         self.assertEqual(self.backup("restore", "--app", "web"), "nothing differs\n")
         program.symlink_to("/usr/bin/tail")

@@ -256,7 +256,7 @@ class EventLogTest(NodeTest):
 
     def test_wrong_usage_gets_one_error_line(self) -> None:
         bad_times = ("yesterday", "42", "2021-02-29", "2021-01-01T24:00", "2021-01-01T10:00+02:00")
-        for arguments, code, text in [((), 1, "no agent answers"), (("a", "b"), 2, "no further word"),
+        for arguments, code, text in [((), 1, "no agent answers"), (("a", "b"), 2, "no further argument"),
                                       (("--Ice.Config=/dev/null",), 2, "no database is specified"),
                                       ((self.grid.directory,), 1, "has no database"), (("/nonexistent",), 1, "No such"),
                                       *((("db", "--since", time), 2, "expected a duration") for time in bad_times)]:

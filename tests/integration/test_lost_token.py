@@ -105,7 +105,7 @@ class LostTokenTest(unittest.TestCase):
     def test_without_tls_root_on_a_slave_gets_no_token_from_the_master(self) -> None:
         master = self.grid.add_server("a").start()
         slave = self.grid.add_server("b", master).start()
-        self.assertIn("without --tls this needs a token", slave.muster("token", "create", "x", status=1))
+        self.assertIn("without --tls, the master cannot trust root", slave.muster("token", "create", "x", status=1))
         self.assertEqual(master.muster("token", "list", "--quiet").split(), ["admin"])
 
     def test_a_damaged_secret_of_root_admits_nobody(self) -> None:

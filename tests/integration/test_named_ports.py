@@ -91,7 +91,8 @@ class NamedPortsTest(RunTest):
         good = {"Name": "a", "Port": 80, "Default": True}
         for ports, words in (([good | {"Default": False}], "exactly one"), ([good, good], "unique"), (7, "a list"),
                              ([good | {"Name": "a.b"}], "letters"), ([good | {"Port": 0}], "from 1"),
-                             ([good | {"Port": 81}], "omitted"), ([good, {"Name": "A", "Port": 81}], "lower case")):
+                             ([good | {"Port": 81}], "omitted"),
+                             ([good, {"Name": "A", "Port": 81}], "ignoring case")):
             self.assertIn(words, self.client.register("web", Ports=ports, status=400))
 
     def test_a_watcher_that_compares_modify_index_sees_each_change(self):

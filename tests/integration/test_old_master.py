@@ -96,7 +96,7 @@ class ReturnTest(ReplacedTest):
         muster("db", "diverged", tail, "--discard")
         wait_until(lambda: "changes_set_aside" not in self.problems(self.slave), "the problem has ended")
         self.assertTrue(os.path.exists(tail))
-        self.assertIn("no replica awaits a decision", muster("db", "diverged", tail, "--discard", status=1))
+        self.assertIn("no pending changes to discard", muster("db", "diverged", tail, "--discard", status=1))
 
     def test_two_masters_that_start_together_lose_no_change(self):
         self.master.kill()

@@ -100,7 +100,7 @@ class OtherVersionsTest(NodeTest):
             stock.admin().enableServer("off", False)
             output = muster("db", "import", "--from-icegrid", stock.locator, self.grid.scratch / "db")
         self.assertRegex(output, "servers are disabled.*: off\n")
-        self.assertRegex(output, "may be disabled.*: away\n")
+        self.assertRegex(output, "whether these servers are disabled.*: away\n")
 
     def test_names_in_latin_1_do_not_spoil_metrics_or_health(self):
         def text_of(replica, path):

@@ -34,7 +34,7 @@ class OutdatedPromotionTest(FoundedGridTest):
         refusal = self.promote(status=1)
         self.assertRegex(refusal, "known to node .*'n'.* server 'later-1'.* --force")
         self.assertTrue(is_alive(self.later_pid))
-        self.assertIn("could not be asked, and may have later changes: a", self.promote("--force"))
+        self.assertIn("could not be asked, and may have changes that the new master lacks: a", self.promote("--force"))
         wait_until(lambda: not is_alive(self.later_pid), "the node has stopped what was given up")
         self.assertTrue(is_alive(self.pid))
 

@@ -264,7 +264,7 @@ class HttpTest(WakeTest):
                 agent.consul.get(f"{target}{'&' if '?' in target else '?'}index={agent.consul.index}&wait=10ms")
             for target in ("/api/v1/prometheus", "/api/v1/prometheus?service=web"):
                 wait_until(lambda: agent.request("GET", target)[0] == 200, f"{agent.name} answers {target}")
-            self.assertIn("a watch wakes no service", agent.consul.get("health/service/web?wake&index=1", status=400))
+            self.assertIn("does not start a service", agent.consul.get("health/service/web?wake&index=1", status=400))
         self.assertEqual(self.grid.agents[0].request("GET", "/metrics")[0], 200)
         # This start is asked for later, so any other has begun by now.
         self.resolve("other")

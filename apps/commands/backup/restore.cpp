@@ -112,8 +112,8 @@ result<void> check_consent(std::span<const restore_step> steps, const catalog::s
   }
   if (absent.empty()) return {};
   return fail(errc::conflict,
-              "servers cannot run on '{}' now (see `muster nodes list`); to restore anyway, add --allow-down, which "
-              "also accepts an outage while the last instance of a service restarts",
+              "servers cannot run on '{}' now, because these nodes are not up (see `muster nodes list`); to restore "
+              "anyway, add --allow-down, which also accepts an outage while the last instance of a service restarts",
               fmt::join(absent, "', '"));
 }
 
@@ -209,10 +209,14 @@ result<int> restore(const operate::command_line& line, const operate::api_client
                 "the skipped applications are invalid in the backup; everything else is restored");
   }
   const auto failing = failures_of_servers(*saved, line, registry);
-  if (!failing) return fail(failing.error().code, "cannot check the servers: {}", failing.error().message);
+  if (!failing) {
+    return fail(failing.error().code, "cannot check whether the backup's servers are running: {}",
+                failing.error().message);
+  }
   for (const auto& message : *failing) print_warning(line.program, message);
   if (!failing->empty() && !option_of(line, "dry-run")) {
-    return fail(errc::conflict, "the backup's data is restored, but these servers are failing; see `muster status`");
+    return fail(errc::conflict,
+                "the backup's data is restored, but the servers listed above are failing; see `muster status`");
   }
   if (!line.writes_json) fmt::print("{}\n", summary);
   return 0;

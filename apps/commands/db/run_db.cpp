@@ -29,7 +29,7 @@ int fail_db_command(std::string_view verb, const error& cause) {
 os::damage_report warn_of_damage(std::string_view verb) {
   return [verb](const error& damage) {
     print_warning(fmt::format("muster db {}", verb),
-                  damage.message + "; the copy has all data, and omits the corrupt part");
+                  damage.message + "; the copy omits the corrupt part, but still has all of the grid's data");
   };
 }
 

@@ -115,7 +115,8 @@ class erasure_check {
     if (!catalog::apply(next, change, ++last_serial_, unused_rows)) return {};  // let the master decide
     if (const auto erased = replaces_descriptor(change) ? find_erased(next) : names{}; !erased.empty()) {
       return fail(errc::conflict,
-                  "this change would remove '{}' with its data; deploy a merged descriptor, or use --force",
+                  "this change would remove '{}' with its data; merge the change into the current descriptor and "
+                  "deploy that, or use --force",
                   fmt::join(erased, "', '"));
     }
     rehearsed_ = std::move(next);
@@ -196,7 +197,8 @@ int discard_diverged(const config::show_diverged_tail& command) {
   if (!*was_undecided) {
     return fail_diverged(
         {errc::not_found,
-         fmt::format("no replica awaits a decision on '{}'; give the file that `muster status` names", command.file)});
+         fmt::format("'{}' has no pending changes to discard; give the file that `muster status` names",
+                     command.file)});
   }
   print_result(command.writes_json, {{"discarded", true}}, "the changes are discarded; the file stays\n");
   return 0;

@@ -197,7 +197,8 @@ result<void> import_data(const config::import_database& command) {
   if (!imported) return fail(imported.error());
   if (!imported->skipped.empty() && !command.skips_invalid) {
     for (const auto& message : imported->skipped) print_error(import_program, error{errc::invalid_argument, message});
-    return fail(errc::invalid_argument, "nothing was imported; correct these entries, or give --skip-invalid");
+    return fail(errc::invalid_argument,
+                "nothing was imported; correct the entries listed above, or give --skip-invalid");
   }
 
   const auto owner = os::owner_for(command.database);

@@ -68,7 +68,8 @@ void declare_events(verb_parser& verb, events_command_line& line) {
   verb.on_parsed([&]() -> result<void> {
     line.is_remote = !login.empty();
     if (line.is_remote && !line.database.empty()) {
-      return fail(errc::invalid_argument, "give either a database directory or the options for logging in");
+      return fail(errc::invalid_argument,
+                  "give either a database directory or connection options such as --agent and --locator, not both");
     }
     line.properties.insert(line.properties.end(), login.begin(), login.end());
     return verb.count("--since") == 0 ? result<void>{} : read_since(since, line);

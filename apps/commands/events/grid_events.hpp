@@ -17,7 +17,7 @@ namespace muster::apps {
 inline constexpr std::string_view event_gap_warning =
     "events are missing here: their files were deleted before they could be read";
 inline constexpr std::string_view damaged_event_warning =
-    "skipped a damaged line; a crash or a full disk can leave such a line";
+    "skipped a damaged line of the event log; a crash or a full disk can leave such a line";
 
 /// Reads the event logs of running replicas, and merges them by time. A replica records only what it has carried out
 /// itself, so the changes from before a promotion are in the log of the former master.

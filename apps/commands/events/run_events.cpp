@@ -118,7 +118,8 @@ int run(const config::run_events& command) {
   if (const auto checked = os::check_event_directory(options->database); !checked) {
     return fail_events_command(checked.error(), /*exit_code=*/1);
   }
-  warn_of_unused_except(options->properties, {"Ice.Config", "IceGrid.Registry.LMDB.Path"}, "on a replica's own files");
+  warn_of_unused_except(options->properties, {"Ice.Config", "IceGrid.Registry.LMDB.Path"},
+                        "when the events are read from a database directory");
   return print_events(*options);
 }
 

@@ -137,7 +137,8 @@ result<int> command_node(const command_line& line, const api_client& registry) {
   };
   auto node = describes ? describe() : registry.call("POST", {"nodes", line.name, line.verb}, line.parameters);
   for (; !describes && node && field(*node, "state") == "draining"; node = describe()) {
-    show_progress(fmt::format("{} is withdrawn; servers that still run: {}", line.name, field(*node, "running")));
+    show_progress(
+        fmt::format("{} is withdrawn from discovery; servers that still run: {}", line.name, field(*node, "running")));
     if (!pause_while_read(std::chrono::milliseconds{200})) break;
   }
   show_progress({});
@@ -171,8 +172,9 @@ result<int> promote_replica(const command_line& line) {
     if (replica.as_object().contains("unasked")) unasked.push_back(printable(field(replica, "name")));
   }
   if (!unasked.empty()) {
-    print_warning(line.program, fmt::format("these replicas could not be asked, and may have later changes: {}",
-                                            fmt::join(unasked, ", ")));
+    print_warning(line.program,
+                  fmt::format("these replicas could not be asked, and may have changes that the new master lacks: {}",
+                              fmt::join(unasked, ", ")));
   }
   return 0;
 }

@@ -95,7 +95,9 @@ result<void> report_plan(const command_line& line, const rollout::record& planne
     }
     report.leave_out(id, is_for_node ? "is on a node that is " + node : "is disabled");
   }
-  return planned.steps.empty() ? fail(errc::not_found, "none of these servers can be restarted") : result<void>{};
+  return planned.steps.empty()
+             ? fail(errc::not_found, "none of these servers can be restarted; the warnings above give the reasons")
+             : result<void>{};
 }
 
 /// Whether the route that restarts one server accepts `allow-down`. A replica before 0.8.0 rejects that parameter,

@@ -38,11 +38,11 @@ std::string secrets_text(const json::value& answer) {
   for (const auto& program : answer.at("programs").as_array()) {
     servers_by_application[field(program, "application")].push_back(field(program, "server"));
   }
-  std::string out =
-      answer.at("was_server").as_bool()
-          ? "The machine was a server, so it has had the whole database, and the tokens that were sent to it.\n"
-            "Empty its data directory before you give it a new certificate.\n"
-          : "";
+  std::string out = answer.at("was_server").as_bool()
+                        ? "The machine was a server agent or a replica, so it has had the whole database, and the "
+                          "tokens that were sent to it.\n"
+                          "Empty its data directory before you give it a new certificate.\n"
+                        : "";
   if (servers_by_application.empty()) {
     return out + "As far as this replica knows, the machine has received no program's secrets.\n";
   }

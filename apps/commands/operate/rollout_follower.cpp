@@ -83,7 +83,7 @@ result<void> rollout_follower::await_or_join(const std::function<result<void>()>
   const interrupt_notice notice{interruption_text()};
   print_warning(subject_.program, "this change is already being rolled out; following that rollout");
   has_announced_wait_ = true;
-  auto answer = follow({errc::outcome_unknown, "the result of the running rollout is unknown"});
+  auto answer = follow({errc::outcome_unknown, "the result of the running rollout is unknown (see `muster status`)"});
   show_progress({});
   return answer;
 }

@@ -428,7 +428,7 @@ void console::run(std::size_t line, const show_members&) {
 }
 
 void console::run(std::size_t line, const show_stats&) {
-  if (was_asked_to_leave_) return show_error(line, "stats: not available after leave; ask before you leave");
+  if (was_asked_to_leave_) return show_error(line, "stats: not available after leave; run `stats` before `leave`");
   options_->node->inspect([to = self_->self()](const cluster::node_core& node) {
     to.tell(stats_snapshot{.cluster = node.counters(),
                            .members = node.members()->members.size(),

@@ -46,7 +46,7 @@ result<config::property_map> load_receptionist_properties(const config::receptio
   }
   if (line.is_query()) {
     warn_of_unused_among(line.properties, {"cluster.http", "cluster.listen", "cluster.published", "cluster.arbiter"},
-                         "on a query, which is no member of the cluster");
+                         "on a query, which does not join the cluster");
   }
   auto overrides = load_tool_properties("muster receptionist", line.properties);
   if (!overrides) return fail(std::move(overrides).error());
@@ -139,7 +139,7 @@ result<console_result> run_cluster_node(const config::property_map& properties,
   auto outcome = end_promise.get_future().get();
   input->reset();  // stops the thread that reads standard input
   if (question.is_unanswered() && !outcome.is_failure && !outcome.has_joined) {
-    outcome = {/*is_failure=*/true, "no seed has answered, so the answers above are incomplete"};
+    outcome = {/*is_failure=*/true, "no seed has answered, so the answers above are incomplete; check --seed"};
   }
   // The node has left the cluster. Do not report the dead letters that its actors cause while they stop.
   system.dead_letters().close();

@@ -91,7 +91,7 @@ result<starting_point> await_grid(const config::deploy_program& command, const p
       // Until the grid has stored its first token, the command has no token, or only the root token.
       const bool lacks_token = field(*caller, "name") == "anonymous" || field(*caller, "name").starts_with("root@");
       outcome = fail(lacks_token ? errc::unavailable : errc::permission_denied,
-                     "this needs an administrator: set MUSTER_TOKEN to the grid's first token, or to one "
+                     "this command needs an administrator: set MUSTER_TOKEN to the grid's first token, or to one "
                      "from `muster token create NAME --right admin`");
     }
     const bool should_retry =

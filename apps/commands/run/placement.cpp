@@ -31,7 +31,10 @@ result<std::vector<known_node>> candidates_for(const config::deploy_program& wan
 }
 
 tl::unexpected<error> no_candidate(const config::deploy_program& wanted, const std::vector<known_node>& nodes) {
-  if (!wanted.nodes.empty()) return fail(errc::unavailable, "--on: each of these nodes is down or drained");
+  if (!wanted.nodes.empty()) {
+    return fail(errc::unavailable,
+                "--on: each of these nodes is down or drained; choose others from `muster nodes list`");
+  }
   if (nodes.empty()) return fail(errc::unavailable, "the grid has no node; start an agent with --run-programs");
   return fail(errc::unavailable, "no node can run a program; for example, '{}' {}", nodes[0].name, nodes[0].obstacle);
 }

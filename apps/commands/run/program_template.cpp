@@ -45,7 +45,10 @@ std::filesystem::path folder_as_typed(std::error_code& failure) {
 result<std::string> absolute_path(const std::string& path) {
   std::error_code failure;
   const auto whole = path.starts_with('/') ? std::filesystem::path{path} : folder_as_typed(failure) / path;
-  if (failure) return fail(errc::invalid_argument, "cannot resolve '{}': {}", path, failure.message());
+  if (failure) {
+    return fail(errc::invalid_argument, "cannot resolve '{}' against the current directory: {}", path,
+                failure.message());
+  }
   // Normalise the path only if it still names the same file. After a symlink, removing `..` can change that.
   const auto shortened = whole.lexically_normal();
   const bool is_same = std::ranges::count(whole, "..") == 0 || std::filesystem::equivalent(whole, shortened, failure);
@@ -62,7 +65,8 @@ result<std::string> check_of(const config::deploy_program& wanted) {
     return fail(errc::invalid_argument, "--on-demand needs a check, because callers wait until it passes");
   }
   if (wanted.check == "none" && wanted.restarts_failing) {
-    return fail(errc::invalid_argument, "--restart-failing needs a check");
+    return fail(errc::invalid_argument,
+                "--restart-failing needs a check, so it cannot be combined with `--check none`");
   }
   if (wanted.check == "none" || (wanted.check.empty() && !listens)) return wanted.check;
   if (wanted.check.empty() || wanted.check == "tcp") return "tcp:{port}";

@@ -35,7 +35,7 @@ muster remove web)";
 
 std::string check_service_name(const std::string& name) {
   constexpr std::size_t label_bytes_max = 63;
-  if (in_lower_case(name) == "consul") return "the service `consul` is built in";
+  if (in_lower_case(name) == "consul") return "the service `consul` is built in; choose another name";
   const bool is_valid = !name.empty() && name.size() <= label_bytes_max && is_ascii_alphanumeric(name.front());
   return is_valid && is_word_with("-_", name) ? "" : "expected up to 63 letters, digits, hyphens and underscores";
 }

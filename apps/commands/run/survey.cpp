@@ -179,8 +179,9 @@ result<copies_tally> count_copies(const operate::api_client& grid, const program
     } else if (one != instances.end() && field(*one, "idle") == "true" && field(*one, "starting") == "false") {
       tally.asleep.insert(number);
     } else {
-      tally.troubles[number] =
-          fmt::format("'{}' does not pass: {}", id, one != instances.end() ? field(*one, "reason") : "it is missing");
+      tally.troubles[number] = fmt::format(
+          "'{}' does not pass: {}", id,
+          one != instances.end() ? field(*one, "reason") : "it is not listed as an instance of the service");
     }
   }
   return tally;

@@ -30,7 +30,8 @@ void declare_token(verb_parser& verb, token_command& parsed) {
   verb.on_parsed([&]() -> result<void> {
     constexpr std::size_t name_bytes_max = 64;
     if (out.name.empty() || out.name.size() > name_bytes_max || !is_word_with("-_.@", out.name)) {
-      return fail(errc::invalid_argument, "a token's name must have 1 to 64 letters, digits and -_.@");
+      return fail(errc::invalid_argument,
+                  "a token's name must have 1 to 64 letters, digits and characters from `-_.@`");
     }
     if (const auto meant = verb.verbs_like(out.name); !meant.empty()) out.suggestion = did_you_mean(meant);
     parsed = out;

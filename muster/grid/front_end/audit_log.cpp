@@ -47,7 +47,9 @@ result<api::event_page> read_event_page(const std::filesystem::path& directory, 
   } else if (!cursor.empty()) {
     const auto file = config::parse_integer(cursor.substr(0, cursor.find(':'))).value_or(-1);
     const auto offset = config::parse_integer(cursor.substr(cursor.find(':') + 1)).value_or(-1);
-    if (file < 0 || offset < 0) return fail(errc::invalid_argument, "the cursor is not from an earlier answer");
+    if (file < 0 || offset < 0) {
+      return fail(errc::invalid_argument, "the cursor is not valid; use one from an earlier answer, or omit it");
+    }
     files.seek(static_cast<std::uint64_t>(file), static_cast<std::uint64_t>(offset));
   }
   api::event_page page;

@@ -38,7 +38,8 @@ result<std::string> read_or_create_token(const std::string& file) {
   const auto text = os::read_text_file(file, first_token_bytes_max);
   if (text) {
     if (auto token = parse_first_token(*text)) return *std::move(token);
-    return fail(errc::invalid_argument, "'{}' has no token of at least 32 characters; remove the file", file);
+    return fail(errc::invalid_argument,
+                "'{}' has no token of at least 32 characters; remove the file to get a new token", file);
   }
   if (text.error().code != errc::not_found) return fail(text.error());
   auto token = os::make_bearer_token();
@@ -90,7 +91,8 @@ void first_token::attempt() {
 void first_token::handle_outcome(const result<void>& outcome) {
   if (outcome) return log_.write(event{severity::info, "first_token_stored"}.with("file", replica_.first_token_file));
   if (const auto& message = outcome.error().message; std::exchange(logged_failure_, message) != message) {
-    log_.write(event{severity::warning, "first_token_failed"}.with("message", message));
+    log_.write(event{severity::warning, "first_token_failed"}.with(
+        "message", "cannot store the first admin token, and will retry: " + message));
   }
   attempt_in(first_token_retry_delay);
 }

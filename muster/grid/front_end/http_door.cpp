@@ -74,7 +74,7 @@ void http_front_end::take(const std::shared_ptr<os::http_exchange>& exchange) {
   const auto& request = exchange->request();
   const auto refuse = [&](const error& cause) { responder_of(exchange)(api::to_response(cause)); };
   if (!is_for_consul(request.target) && !request.target.starts_with("/api/")) {
-    return refuse({errc::not_found, "this replica serves /ui/, /health, /metrics, /api/v1/ and /v1/"});
+    return refuse({errc::not_found, "no such path; this replica serves /ui/, /health, /metrics, /api/v1/ and /v1/"});
   }
   auto sender = sender_of(request, gatekeeper_.rules(), replica_.settings.http->uses_tls);
   if (!sender) return refuse(sender.error());
@@ -174,9 +174,9 @@ void http_front_end::take_forwarded(const api::credentials& sender, const api::r
       return post([=] { answer(api::principal{"root@" + sender.replica, api::right::admin}); }, done);
     }
     return done(api::to_response(
-        {errc::permission_denied,
-         fmt::format("without --tls this needs a token in MUSTER_TOKEN, or root on the machine of '{}'",
-                     replica_.settings.replica_name)}));
+        {errc::permission_denied, fmt::format("without --tls, the master cannot trust root on another machine; set "
+                                              "MUSTER_TOKEN, or run the command as root on the machine of '{}'",
+                                              replica_.settings.replica_name)}));
   }
   const auto needed = is_edit ? api::right::register_services : api::needs_of(asked).right;
   post([this, sender, needed, answer] { gatekeeper_.admit(sender, needed, answer); }, done);
@@ -209,7 +209,8 @@ void http_front_end::verify(const api::authorization& login, bool is_local,
   if (!verifier_->check || (verifier_->accepts_all && !is_local)) return done(false);
   verifier_->check(*login.user, login.secret, [&log = log_, done](const result<bool>& verdict) {
     if (verdict) return done(*verdict);
-    log.write(event{severity::warning, "permissions_verifier_failed"}.with("message", verdict.error().message));
+    log.write(event{severity::warning, "permissions_verifier_failed"}.with(
+        "message", "cannot check an HTTP login: " + verdict.error().message));
     done(fail(errc::unavailable,
               "the permissions verifier has not answered, so the login cannot be checked; see the replica's log"));
   });

@@ -46,7 +46,8 @@ void replica_backend::confirm_as_master(const api::responder& done) const {
 }
 
 void replica_backend::reload(const api::responder& done) {
-  done(consul::refusal_of({errc::unsupported, "only an agent has files that define services"}));
+  done(consul::refusal_of(
+      {errc::unsupported, "only an agent has files that define services; send the reload request to an agent"}));
 }
 
 void replica_backend::administer(const api::credentials& sender, const std::string& user, api::request asked,
@@ -91,7 +92,8 @@ void replica_backend::forward(const api::credentials& sender, const api::request
   // only its first response.
   const auto answer_alone = [&service = replica_.service, done] {
     done(service.current()->is_cut_off
-             ? api::to_response({errc::unavailable, "this replica does not reach the master; renew at another one"})
+             ? api::to_response({errc::unavailable,
+                                 "this replica does not reach the master; renew the TTL check at another replica"})
              : api::response{});
   };
   const auto patience = strand_.at(strand_.now() + std::chrono::seconds{1}, answer_alone);

@@ -13,7 +13,8 @@ root_token::root_token(const api::backend& replica, event_log& log) {
   if (const auto token = read_or_create_token(file)) {
     hash_ = os::hash_of_token(*token);
   } else {
-    log.write(event{severity::warning, "tokens_unreadable"}.with("message", token.error().message));
+    log.write(event{severity::warning, "tokens_unreadable"}.with(
+        "message", token.error().message + "; `root-token` is not accepted until you fix this and restart the agent"));
   }
 }
 

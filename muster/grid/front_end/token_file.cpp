@@ -26,7 +26,9 @@ result<void> append_token_line(const std::string& path, std::string line) {
   if (char last = 0; ::pread(file.get(), &last, 1, size - 1) == 1 && last != '\n') line.insert(0, 1, '\n');
   auto written = os::write_all(file.get(), bytes{line.begin(), line.end()}, path);
   // Undo a partial write, because an incomplete line would invalidate all tokens in the file.
-  if (!written && ::ftruncate(file.get(), size) != 0) written.error().message += "; remove its last line";
+  if (!written && ::ftruncate(file.get(), size) != 0) {
+    written.error().message += "; remove the file's incomplete last line";
+  }
   return written ? os::sync_file(path) : written;
 }
 
@@ -40,7 +42,8 @@ void token_file::refresh() {
   const auto tokens = read_tokens(path_);
   const auto failure = tokens ? "" : tokens.error().message;
   if (std::exchange(failure_, failure) != failure && !tokens) {
-    log_.write(event{severity::warning, "tokens_unreadable"}.with("message", failure));
+    log_.write(event{severity::warning, "tokens_unreadable"}.with(
+        "message", failure + "; all tokens in this file are rejected until it is fixed"));
   }
   tokens_ = tokens.value_or(api::token_table{});
 }

@@ -82,7 +82,7 @@ result<void> check_origin(const browser_headers& headers, bool uses_tls) {
   }
   const bool is_own = origin.empty() || origin == "https://" + host || (!uses_tls && origin == "http://" + host);
   if (is_own && headers.fetch_site != "cross-site" && headers.fetch_site != "same-site") return {};
-  return fail(errc::permission_denied, "a page from another origin may not use this interface");
+  return fail(errc::permission_denied, "a web page from another origin may not use this interface");
 }
 
 }  // namespace muster::api

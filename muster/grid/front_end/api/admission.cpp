@@ -37,7 +37,7 @@ verdict judge(const admission_rules& rules, const credentials& sender, right nee
   if (ignores_credentials && granted >= needed) return {principal{"anonymous", granted}};
   if (sender.authorization.empty()) {
     return challenge(fmt::format("{} a token with the right '{}'",
-                                 !is_agent                   ? "this needs a login, or"
+                                 !is_agent                   ? "this request needs a login, or"
                                  : sender.is_on_this_machine ? "this agent requires"
                                                              : "a caller on another machine needs",
                                  to_string(needed)));
@@ -53,8 +53,9 @@ verdict judge(const admission_rules& rules, const credentials& sender, right nee
   }
   const principal& owner = **found;
   if (owner.right >= needed) return {owner};
-  return refusal({errc::permission_denied, fmt::format("this needs the right '{}', and the token of '{}' has '{}'",
-                                                       to_string(needed), owner.name, to_string(owner.right))});
+  return refusal(
+      {errc::permission_denied, fmt::format("this request needs the right '{}', and the token of '{}' has '{}'",
+                                            to_string(needed), owner.name, to_string(owner.right))});
 }
 
 }  // namespace muster::api

@@ -62,7 +62,10 @@ result<carried_files> unpack_body(std::string_view body, xml::options& options) 
   limits.max_depth = 8;
   json::error_code damage;
   const auto parsed = json::parse(body.substr(start), damage, {}, limits);
-  if (damage) return fail(errc::invalid_argument, "the body is not JSON of up to 8 levels: {}", damage.message());
+  if (damage) {
+    return fail(errc::invalid_argument, "the body is not JSON, or is nested more than 8 levels deep: {}",
+                damage.message());
+  }
   carried_files files;
   for (const auto& member : parsed.as_object()) {
     if (read_body_member(member.key(), member.value(), files, options)) continue;
@@ -82,7 +85,9 @@ result<xml::loaded_application> read_application_body(std::string_view body, xml
   if (!files) return fail(files.error());
   const auto find_file = [&](const std::string& path, std::size_t bytes_max) -> result<xml::source_file> {
     const auto found = files->texts.find(normal_path(path));
-    if (found == files->texts.end()) return fail(errc::invalid_argument, "the request carries no file '{}'", path);
+    if (found == files->texts.end()) {
+      return fail(errc::invalid_argument, "the request carries no file '{}'; add it to 'files' in a JSON body", path);
+    }
     if (found->second.size() > bytes_max) {
       return fail(errc::invalid_argument, "the application's files are too large: '{}' exceeds their total size limit",
                   path);

@@ -41,7 +41,9 @@ result<valid_application> read_valid_application(const call& asked) {
   std::set<std::string> unseen;
   for (const auto& server : expanded.servers) unseen.insert(server.node);
   for (const auto& node : asked.replica.administration->seen_node_names()) unseen.erase(node);
-  for (const auto& node : unseen) warnings.push_back(fmt::format("the registry has not seen a node '{}'", node));
+  for (const auto& node : unseen) {
+    warnings.push_back(fmt::format("the registry has not seen a node '{}'; its servers run once it connects", node));
+  }
   const auto* stored = asked.state->view.state.find_application(loaded->descriptor.name);
   return valid_application{std::make_shared<const IceGrid::ApplicationDescriptor>(std::move(loaded->descriptor)),
                            std::move(expanded), std::move(warnings), stored, std::move(loaded->unknown_targets)};

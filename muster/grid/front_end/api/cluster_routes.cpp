@@ -8,8 +8,8 @@ namespace muster::api {
 namespace {
 
 void refuse_without_cluster(const call& asked) {
-  asked.refuse(
-      {errc::not_found, "this replica has joined no cluster of actors; give it cluster.name and cluster.seeds"});
+  asked.refuse({errc::not_found,
+                "this replica has joined no cluster of actors; set its properties cluster.name and cluster.seeds"});
 }
 
 json::object summarise_key(const catalog::named<services::cluster_key>& key,

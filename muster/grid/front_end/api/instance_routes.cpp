@@ -100,9 +100,9 @@ result<void> check_is_in_database(const call& asked) {
     for (const auto& entry : service.value.instances) {
       const auto& one = entry.value;
       if (!one.host || one.source != services::source::registered || one.id() != asked.name) continue;
-      return fail(
-          errc::conflict, "'{}' belongs to node '{}'; {}", asked.name, one.host->name,
-          one.host->role == catalog::host_role::external ? "use /v1/catalog/" : "send the request to the agent there");
+      return fail(errc::conflict, "'{}' belongs to node '{}'; {}", asked.name, one.host->name,
+                  one.host->role == catalog::host_role::external ? "that node is external, so use /v1/catalog/"
+                                                                 : "send the request to the agent there");
     }
   }
   return {};
@@ -113,7 +113,7 @@ result<void> check_is_in_database(const call& asked) {
 result<instance_request> instance_request_of(const std::string& name, const parsed_target& target) {
   const parameters asked{name, target};
   const auto& segments = target.segments;
-  if (asked.name.empty()) return fail(errc::invalid_argument, "the path needs a name");
+  if (asked.name.empty()) return fail(errc::invalid_argument, "the path needs a service name or an instance id");
   if (segments.at(2) == "services") return to_register(asked);
   if (segments.size() > 4) return to_maintain(asked);
   return instance_request{asked.name, {catalog::deregister_instance{asked.name}}, "deregistered"};

@@ -26,7 +26,7 @@ class list_page {
   }
 
   void answer() const {
-    if (!has_valid_limit()) return asked_.refuse({errc::invalid_argument, "the limit must be 1 to 10000"});
+    if (!has_valid_limit()) return asked_.refuse({errc::invalid_argument, "'limit' must be 1 to 10000"});
     json::array out;
     for (const auto& [id, describe] : items_) out.emplace_back(describe());
     asked_.answer(std::move(out));

@@ -15,7 +15,9 @@ using server_selection = std::map<std::string_view, const descriptor::server_ent
 
 void answer_summary(const call& asked) {
   const auto* server = asked.state->view.state.find_server(asked.name);
-  if (server == nullptr) return asked.refuse({errc::not_found, "the server has been removed"});
+  if (server == nullptr) {
+    return asked.refuse({errc::not_found, fmt::format("server '{}' has been removed in the meantime", asked.name)});
+  }
   asked.answer(summarise_server(asked, server->entry));
 }
 
@@ -42,7 +44,7 @@ result<server_selection> select_by_id(const call& asked) {
   constexpr int patterns_max = 32;  // limits the cost: each pattern is matched against all servers
   for (int patterns = 0; next != end; ++next) {
     if (stored.find_server(next->second) == nullptr && ++patterns > patterns_max) {
-      return fail(errc::invalid_argument, "at most {} patterns are allowed", patterns_max);
+      return fail(errc::invalid_argument, "at most {} patterns are allowed to select servers", patterns_max);
     }
     if (!add_matches(next->second)) return fail(errc::not_found, "no server matches '{}'", next->second);
   }

@@ -102,8 +102,10 @@ void roll_back(const call& asked) {
   const auto planned = policy ? plan_rollback(asked) : fail(policy.error());
   if (!planned) return asked.refuse(planned.error());
   if (const auto lost = planned->deleted_data(); !lost.empty() && !*is_forced) {
-    return asked.refuse({errc::conflict, fmt::format("rolling back to version {} deletes the data of {}; add --force",
-                                                     planned->version, registry::join_truncated(lost, ", "))});
+    return asked.refuse(
+        {errc::conflict,
+         fmt::format("rolling back to version {} deletes the data of {}; add --force to roll back anyway",
+                     planned->version, registry::join_truncated(lost, ", "))});
   }
   // Keep the application's stored update strategy, because `delay` and `stable` apply only to this rollback.
   const auto& strategy = policy->strategy.emplace(catalog::strategy_of(*planned->stored));

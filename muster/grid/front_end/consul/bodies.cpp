@@ -80,7 +80,7 @@ catalog::service_check read_check(field_reader& in, const std::string& id, const
   // to kinds of checks that Muster rejects.
   in.ignore({"Token", "OutputMaxSize", "Shell", "H2PingUseTLS"});
   ignore_default_tenancy(in);
-  in.refuse_unread("; a check has a TTL, HTTP, TCP, GRPC or Args");
+  in.refuse_unread("; the supported kinds of check are TTL, HTTP, TCP, GRPC and Args");
   check.kind = is_script ? script : !url.empty() ? http : !port.empty() ? tcp : !service.empty() ? grpc : ttl;
   check.target = url + port + service;
   const bool has_one_target =
@@ -119,7 +119,7 @@ void read_ports(field_reader& in, service_instance& instance, result<void>& outc
     field_reader fields{item, "each of Ports", outcome};
     const auto name = fields.text("Name");
     fields.require(is_port_name(name), "a port's Name", "1 to 63 letters, digits, - or _");
-    fields.require(labels.insert(in_lower_case(name)).second, "a port's Name", "unique, also in lower case");
+    fields.require(labels.insert(in_lower_case(name)).second, "a port's Name", "unique, ignoring case");
     fields.read("Port", ports[name]);
     fields.require(ports[name] != 0, "each Port of Ports", "a number from 1 to 65535");
     if (fields.flag("Default")) defaults.push_back(ports[name]);
@@ -136,7 +136,7 @@ void read_ports(field_reader& in, service_instance& instance, result<void>& outc
 /// Reads a service instance, except for its checks. `name_field` is the JSON field that holds the service's name.
 catalog::registration read_instance(field_reader& in, std::string_view name_field, result<void>& outcome) {
   if ((!is_blank(in.take("Kind")) || !is_blank(in.take("Connect")) || !is_blank(in.take("Proxy"))) && outcome) {
-    outcome = fail(errc::unsupported, "Muster has no service mesh, so a service has no Kind, Connect or Proxy");
+    outcome = fail(errc::unsupported, "Muster has no service mesh, so a service must not have Kind, Connect or Proxy");
   }
   catalog::registration record{{.name = in.text(name_field), .address = in.text("Address")}};
   if (auto& address = record.instance.address; address.starts_with('[') && address.ends_with(']')) {

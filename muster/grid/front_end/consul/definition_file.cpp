@@ -140,7 +140,8 @@ result<definition_file> read_definition_file(std::string_view text, file_syntax 
     out.ignored_settings.push_back(name);
   }
   in.ignore({"services", "checks"});
-  in.refuse_unread("; such a file has service, services, check, checks and the settings of Consul's agent");
+  in.refuse_unread(
+      "; a definition file may have only service, services, check, checks and the settings of Consul's agent");
   if (!outcome) return fail(outcome.error());
   for (const auto& [name, read] : {std::pair{"services", &read_defined_service}, {"checks", &read_defined_check}}) {
     for (auto* block : items_in(document, name)) {

@@ -109,7 +109,7 @@ class hcl_parser {
   result<std::string> read_key() {
     if (take("\"")) return read_string();
     const auto word = read_word();
-    if (word.empty()) return expected(rest_.empty() ? "more before its end" : "a name");
+    if (word.empty()) return expected(rest_.empty() ? "a closing '}'" : "a name");
     return std::string{word};
   }
 
@@ -225,7 +225,7 @@ class hcl_parser {
                 1 + std::ranges::count(text_.substr(0, text_.size() - rest_.size()), '\n'), wanted);
   }
   [[nodiscard]] tl::unexpected<error> too_deep() const {
-    return expected(fmt::format("at most {} levels", hcl_nesting_max));
+    return expected(fmt::format("at most {} levels of nesting", hcl_nesting_max));
   }
 
   const std::string_view text_;

@@ -106,7 +106,8 @@ bool query_table::is_known(const query& asked) {
 result<query_table::answer> query_table::answer_to(const query& asked) {
   const bool knows_master = state_->knows_master;
   if (asked.needs_master && !knows_master) {
-    return fail(errc::not_master, "this replica reaches no master, so its answer may be stale");
+    return fail(errc::not_master,
+                "this replica reaches no master, so its answer may be stale; retry, or omit 'consistent'");
   }
   if (cache_bytes_ > cache_bytes_max || cache_.size() > cache_count_max || now_ >= cache_expires_at_) {
     cache_.clear();

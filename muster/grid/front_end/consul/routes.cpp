@@ -209,7 +209,8 @@ result<query> read_query(const route_row& row, const arguments& given) {
   }
   out.wakes = *wakes && out.extent == extent::service;
   if (out.wakes && out.known_index != 0) {
-    return fail(errc::invalid_argument, "'wake' and 'index' exclude each other, because a watch wakes no service");
+    return fail(errc::invalid_argument,
+                "'wake' and 'index' exclude each other, because a blocking query does not start a service");
   }
   const auto wait = given.value("wait").empty() ? wait_default : parse_go_duration(given.value("wait"));
   if (!wait) return fail(errc::invalid_argument, "the parameter 'wait' must be a time such as 30s or 5m");
