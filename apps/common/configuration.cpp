@@ -132,10 +132,10 @@ void warn_of_overrides_by_environment(const property_arguments& arguments, const
 /// tool may share its files with other programs.
 void translate_for_tool(const property_arguments& arguments, config::property_map& properties) {
   std::vector<std::string> warnings;
-  config::translate_ice_38(properties, warnings);
+  const auto ignored = config::translate_ice_38(properties, warnings);
   for (const auto& argument : arguments) {
     const auto& name = argument.first;
-    if (std::ranges::any_of(warnings, [&](const auto& warning) { return warning.starts_with(name); })) {
+    if (ignored.contains(name)) {
       warn_of_unused(name, "unless it is a whole number, and no setting of Ice 3.7 overrides it");
     } else if (properties.contains(name) && ice::is_unknown_to_ice(name)) {
       warn_of_unused(name, config::is_property_of_ice_38(name) ? "in Ice 3.7" : "in Ice; check its spelling");

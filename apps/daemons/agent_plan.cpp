@@ -15,6 +15,7 @@
 #include "muster/grid/daemon/settings/common_settings.hpp"
 #include "muster/grid/daemon/settings/host_port.hpp"
 #include "muster/grid/daemon/settings/stock_properties.hpp"
+#include "muster/grid/ice/locate/founding_servant.hpp"
 #include "muster/os/host_addresses.hpp"
 #include "muster/os/name_resolver.hpp"
 
@@ -268,8 +269,9 @@ std::string headline_of(const config::node_settings& settings, first_contact con
     out +=
         "  It is empty, and has found no server with data. To create a new grid, start all servers, and then run\n"
         "  `muster bootstrap` once on one of them.\n";
-    std::erase_if(contact.failures,
-                  [](const auto& failed) { return failed.second.find("no data yet") != std::string::npos; });
+    std::erase_if(contact.failures, [](const auto& failed) {
+      return failed.second.find(ice::empty_replica_marker) != std::string::npos;
+    });
   }
   for (const auto& [endpoint, failure] : contact.failures) out += fmt::format("  {}: {}\n", endpoint, failure);
   return out + "  See docs/guide/troubleshooting.md#an-agent-does-not-join.\n\n";

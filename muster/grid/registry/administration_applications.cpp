@@ -9,6 +9,7 @@
 #include "muster/grid/registry/kept_servers.hpp"
 #include "muster/grid/registry/restart_check.hpp"
 #include "muster/grid/registry/server_steps.hpp"
+#include "muster/grid/services/problems/redaction.hpp"
 
 // Requests about applications, and the update lock, which lets one session keep others from changing applications.
 namespace muster::registry {
@@ -62,9 +63,8 @@ admin_result<void> check_no_distribution(const std::string& application, bool ap
 admin_result<void> verdict_of(const std::string& application, const deployment::rollout_outcome& outcome) {
   if (outcome.failures.empty()) return {};
   // The change is not undone: removing the servers that it added would delete any data that they already have.
-  auto reason =
-      fmt::format("the change of application `{}' is stored, but not all of its servers could be installed:\n{}",
-                  application, join_truncated(outcome.failures, "\n"));
+  auto reason = fmt::format("the change of application `{}' is stored, but not all of its servers could{}\n{}",
+                            application, problems::installation_marker, join_truncated(outcome.failures, "\n"));
   if (outcome.has_kept_data) {
     reason += "\nThe data of the servers and services that the change removes stays on their nodes.";
   }

@@ -228,8 +228,8 @@ void fail_with_last_lines(service& replica, const std::string& server, const std
   };
   const auto state = replica.current();
   const auto* reported = state->nodes.servers.find(server);
-  const bool has_lines = problems::without_secrets(message) != message;
-  if (has_lines || reported == nullptr || is_down(*state, reported->node)) return fail_with(message);
+  if (problems::has_details(message)) return fail_with(message);
+  if (reported == nullptr || is_down(*state, reported->node)) return fail_with(message);
   const auto conclude = [=, &replica](const deployment::request_outcome& read) {
     const auto* chunk = read ? std::get_if<node_protocol::file_chunk>(&*read) : nullptr;
     std::string lines = chunk != nullptr ? chunk->text : "";
@@ -237,7 +237,8 @@ void fail_with_last_lines(service& replica, const std::string& server, const std
     const auto latest = replica.current();
     if (const auto* now = latest->nodes.servers.find(server); now != nullptr) {
       const auto& failure = now->status.condition.last_failure;
-      if (!failure.cause.empty() && message.ends_with(failure.cause)) lines = failure.output;
+      const bool is_same_failure = !failure.cause.empty() && message.find(failure.cause) != std::string::npos;
+      if (is_same_failure) lines = failure.output;
     }
     fail_with(problems::with_output(message, lines));
   };

@@ -71,6 +71,7 @@ class ice_38_translator {
   }
 
   [[nodiscard]] const std::set<std::string>& warnings() const noexcept { return warnings_; }
+  [[nodiscard]] const std::set<std::string>& ignored_names() const noexcept { return ignored_names_; }
 
  private:
   /// Prefixes of property names, the most specific first.
@@ -111,6 +112,7 @@ class ice_38_translator {
     out_.erase(name);
     const auto value = parse_integer(given_.at(name));
     if (value) return setting{name, *value > 0 && *value <= translated_seconds_max ? *value : 0};
+    ignored_names_.insert(name);
     warnings_.insert(fmt::format("{}={} has no effect, because it is not a whole number", name, given_.at(name)));
     return std::nullopt;
   }
@@ -119,6 +121,7 @@ class ice_38_translator {
   bool write(const setting& source, const prefixes& targets, const char* suffix, std::int64_t value) {
     const auto winner = find(targets, suffix);
     if (!winner.empty() && parse_integer(given_.at(winner)) != value) {
+      ignored_names_.insert(source.name);
       warnings_.insert(fmt::format("{} is overridden by {}", source.name, winner));
       return false;
     }
@@ -129,11 +132,12 @@ class ice_38_translator {
   const property_map given_;
   property_map& out_;
   std::set<std::string> warnings_;
+  std::set<std::string> ignored_names_;
 };
 
 }  // namespace
 
-void translate_ice_38(property_map& properties, std::vector<std::string>& warnings) {
+std::set<std::string> translate_ice_38(property_map& properties, std::vector<std::string>& warnings) {
   ice_38_translator translator{properties};
   translator.translate_outgoing();
   // Skip the adapter Internal. Only replicas and nodes call it, and their protocols have their own timeouts.
@@ -143,6 +147,7 @@ void translate_ice_38(property_map& properties, std::vector<std::string>& warnin
   translator.translate_incoming("Ice.Admin");
   for (const char* adapter : {"Ice.Admin", "IceLocatorDiscovery.Reply"}) translator.translate_published_host(adapter);
   warnings.insert(warnings.end(), translator.warnings().begin(), translator.warnings().end());
+  return translator.ignored_names();
 }
 
 }  // namespace muster::config

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -10,6 +11,7 @@ namespace muster::config {
 /// Replaces the connection settings of Ice 3.8 with those of Ice 3.7; docs/reference/icegrid.md has the table. An
 /// explicit setting of 3.7 wins, with a warning. A property without a translation stays in `properties`, and so does
 /// the `PublishedHost` of a registry's adapter, which needs the adapter's real ports.
-void translate_ice_38(property_map& properties, std::vector<std::string>& warnings);
+/// Returns the names of the properties about which it has warned.
+std::set<std::string> translate_ice_38(property_map& properties, std::vector<std::string>& warnings);
 
 }  // namespace muster::config

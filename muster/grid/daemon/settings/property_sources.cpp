@@ -184,8 +184,10 @@ void property_sources::add_file(std::string_view file, std::string_view text) {
 
 std::string property_sources::explain(std::string message, const property_map& properties) const {
   // A property's name may contain spaces: the line "export A.B=1" sets the property "export A.B".
-  std::string name = message.substr(0, message.find(" has no effect"));
-  if (!locations_.contains(name)) name = first_word(message);
+  std::string name{first_word(message)};
+  for (const auto& [candidate, unused] : locations_) {
+    if (candidate.size() > name.size() && message.starts_with(candidate + ' ')) name = candidate;
+  }
   if (is_quoted(value_of(properties, name))) message += "; Ice takes the quotes literally, so remove them";
   if (const auto location = locations_.find(name); location != locations_.end()) {
     message += fmt::format(" ({})", location->second);

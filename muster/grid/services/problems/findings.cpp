@@ -6,7 +6,6 @@
 #include <fmt/ranges.h>
 
 #include "muster/base/shell_word.hpp"
-#include "muster/base/trim.hpp"
 #include "muster/grid/catalog/descriptor/plan.hpp"
 #include "muster/grid/catalog/descriptor/program_traits.hpp"
 #include "muster/grid/deployment/server_features.hpp"
@@ -19,7 +18,6 @@ namespace {
 using locator::node_presence;
 using node_protocol::server_fault;
 
-constexpr std::string_view output_lead = "; its error output ends with: ";
 constexpr std::string_view lost_address_cause = "probably because the replica that reports this has lost its address";
 
 finding kept_finding(std::string_view node, const std::map<std::string, std::string>& kept) {
@@ -143,8 +141,8 @@ findings examine_replica(const replica_view& replica, own_address observer) {
 findings examine_application(const catalog::application& application, const std::vector<replica_view>& replicas) {
   findings out;
   if (const auto& faults = application.owned->problems; !faults.empty()) {
-    out.push_back(
-        {kind::application_invalid, fmt::format("application '{}' is invalid: {}", application.id(), faults.front())});
+    out.push_back({kind::application_invalid,
+                   fmt::format("application '{}'{} {}", application.id(), invalid_marker, faults.front())});
   }
   const auto drives = [&](const replica_view& replica) {
     return std::ranges::count(replica.driven_rollouts, application.row_key) != 0;
@@ -196,8 +194,8 @@ findings examine_node(std::string_view name, bool is_needed, bool is_lost, const
     if (const auto& reason = node->condition->reload_refusal; !reason.empty()) {
       out.push_back(
           {kind::reload_refused, fmt::format("node '{}' still runs with its previous binary and configuration, because "
-                                             "it has rejected a reload: {}; fix that, and reload it again",
-                                             name, reason)});
+                                             "it has{} {}; fix that, and reload it again",
+                                             name, reload_marker, reason)});
     }
     if (is_needed && !node->may_run_programs) {
       out.push_back(
@@ -241,16 +239,16 @@ findings examine_server(const deployment::reported_server& server) {
   const auto& condition = server.status.condition;
   findings out;
   const auto add = [&](kind found, std::string_view verb, const std::string& cause) {
-    out.push_back({found, fmt::format("server '{}' on node '{}' {}: {}", server.id(), server.node, verb, cause)});
+    out.push_back({found, fmt::format("server '{}' on node '{}' {} {}", server.id(), server.node, verb, cause)});
   };
   if (!condition.install_failure.empty()) {
-    add(kind::installation_failed, "cannot be installed", condition.install_failure);
+    add(kind::installation_failed, fmt::format("cannot{}", installation_marker), condition.install_failure);
   }
-  if (!condition.check_failure.empty()) add(kind::server_check_failed, "fails its check", condition.check_failure);
+  if (!condition.check_failure.empty()) add(kind::server_check_failed, "fails its check:", condition.check_failure);
   if (condition.fault == server_fault::fails_to_start) {
-    add(kind::server_start_failed, "fails to start", cause_with_output(condition.last_failure));
+    add(kind::server_start_failed, "fails to start:", cause_with_output(condition.last_failure));
   } else if (condition.fault == server_fault::keeps_crashing) {
-    add(kind::server_crashing, "keeps crashing", cause_with_output(condition.last_failure));
+    add(kind::server_crashing, "keeps crashing:", cause_with_output(condition.last_failure));
   }
   return out;
 }
@@ -300,23 +298,6 @@ findings examine_service(const services::service& service, const catalog::state&
                                                     example.id(), example.verdict.reason)}};
   }
   return {};
-}
-
-std::string with_output(const std::string& message, std::string_view output) {
-  std::string lines;
-  for (const char c : trim(output, "\r\n")) {
-    if (c != '\r') lines += c == '\n' ? " | " : std::string(1, c);
-  }
-  return lines.empty() ? message : fmt::format("{}{}{}", message, output_lead, lines);
-}
-
-std::string_view without_secrets(std::string_view message) {
-  message = message.substr(0, message.find(output_lead));
-  for (const std::string_view lead : {" is invalid:", " be installed:", " rejected a reload:"}) {
-    const auto found = message.find(lead);
-    if (found != std::string_view::npos) message = message.substr(0, found + lead.size() - 1);
-  }
-  return message;
 }
 
 }  // namespace muster::problems

@@ -6,6 +6,7 @@
 
 #include "muster/grid/deployment/grid_state.hpp"
 #include "muster/grid/services/problems/problem.hpp"
+#include "muster/grid/services/problems/redaction.hpp"
 #include "muster/grid/services/view.hpp"
 
 /// The problems found for one subject, such as a node or a server.
@@ -58,14 +59,8 @@ enum class own_address : std::uint8_t { present, lost };
 [[nodiscard]] std::string_view obstacle_of(const descriptor::adapter_entry& adapter, const catalog::state& stored,
                                            const deployment::grid_state& grid);
 
-/// A failure's message without a server's error output, and without a cause that may quote a descriptor's values.
-[[nodiscard]] std::string_view without_secrets(std::string_view message);
-
 /// Reports a server that cannot be installed, because it needs a feature for which its node is too old.
 [[nodiscard]] std::optional<finding> examine_node_version(std::string_view name, const catalog::state& stored,
                                                           const deployment::grid_state& grid);
-
-/// Appends a server's last lines to a message, in the form that `without_secrets` removes.
-[[nodiscard]] std::string with_output(const std::string& message, std::string_view output);
 
 }  // namespace muster::problems
