@@ -102,7 +102,8 @@ instant turn_watch::check(instant now) {
   std::erase_if(logged_, [&](const slow_turn& turn) {
     if (std::ranges::find(still_slow, turn.thread) != still_slow.end()) return false;
     event line = describe(event{severity::warning, "slow_turn_ended"}, turn.handler);
-    static_cast<cell&>(*turn.handler.actor).write(line.with("took", in_milliseconds(now - turn.since)));
+    line.with("took", in_milliseconds(now - turn.since)).with("why", "the slow handler has released its thread");
+    static_cast<cell&>(*turn.handler.actor).write(line);
     return true;
   });
   for (slow_turn& turn : begun) report_start(std::move(turn), now);
@@ -123,6 +124,8 @@ void turn_watch::report_start(slow_turn turn, instant now) {
   event line = describe(event{severity::warning, "slow_turn"}, turn.handler);
   line.with("running_for", in_milliseconds(now - turn.since));
   if (left_out_ != 0) line.with("left_out_before", std::exchange(left_out_, 0));
+  // The explanation cannot be in `message`, because that released field has the type of the actor's message.
+  line.with("why", "a handler has held its thread for longer than cluster.slow-turn; check what it is waiting for");
   static_cast<cell&>(*turn.handler.actor).write(line);
   logged_.push_back(std::move(turn));
 }

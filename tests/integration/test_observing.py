@@ -55,9 +55,10 @@ class ShopTest(unittest.TestCase):
         actor = wait_until(running_actor, "the handler runs")
         self.assertEqual((actor["key"], actor["running"]["message"]), ("stock", "example.reserve"))
         self.stock.wait_line(r"^\d{4}-\d\d-\d\dT[\d:.]+Z muster: warning: event=slow_turn actor=stock/user/stock\$\S+ "
-                             r"key=stock message=example.reserve running_for=", in_errors=True)
+                             r"key=stock message=example.reserve running_for=.* why=.*cluster.slow-turn",
+                             in_errors=True)
         buyer.wait_line("caviar comes from")
-        self.stock.wait_line("event=slow_turn_ended .* took=", in_errors=True)
+        self.stock.wait_line("event=slow_turn_ended .* took=.* why=", in_errors=True)
         for node, name in ((self.stock, "stock"), (self.orders, "orders")):
             self.assertGreater(node.metric(f'request_handler_seconds_sum{{kind="service",name="{name}"}}'), 2.9)
         checked = subprocess.run(["promtool", "check", "metrics"], input=self.stock.request("/metrics")[1], text=True,
