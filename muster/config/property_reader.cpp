@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "muster/base/duration_text.hpp"
+#include "muster/base/utf8.hpp"
 
 namespace muster::config {
 
@@ -80,7 +81,11 @@ const std::string* property_reader::find(std::string_view short_name) {
 
 void property_reader::reject(std::string_view short_name, std::string_view value, std::string_view expected) {
   if (!outcome_) return;
-  outcome_ = fail(errc::invalid_argument, "{}{} is '{}'; expected {}", prefix_, short_name, value, expected);
+  constexpr std::size_t shown_bytes_max = 100;
+  const bool is_long = value.size() > shown_bytes_max;
+  if (is_long) value = value.substr(0, utf8_prefix_length(value.substr(0, shown_bytes_max)));
+  outcome_ = fail(errc::invalid_argument, "{}{} is '{}{}'; expected {}", prefix_, short_name, value,
+                  is_long ? "..." : "", expected);
 }
 
 }  // namespace muster::config
