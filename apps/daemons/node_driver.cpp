@@ -98,7 +98,7 @@ void node_driver::add_known_locators(const Ice::CommunicatorPtr& communicator) {
   if (!found_.grid) return;
   for (const auto& replica : found_.grid->replicas) {
     const auto client = ice::to_proxy(communicator, replica.client.content()).value_or(nullptr);
-    if (client) search_->add(client->ice_identity({"Locator", settings_.instance_name}), grid_node::found_by::hearsay);
+    if (client) search_->add(client->ice_identity({"Locator", settings_.instance_name}), grid_node::found_by::referral);
   }
 }
 

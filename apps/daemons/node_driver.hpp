@@ -66,7 +66,7 @@ class node_driver {
   void close_for_agent(node_protocol::link_id link);
   /// Adds a locator at which to search for replicas. Call it after `start`.
   void add_locator(const std::shared_ptr<Ice::ObjectPrx>& locator) {
-    search_->add(locator, grid_node::found_by::hearsay);
+    search_->add(locator, grid_node::found_by::referral);
   }
   void add_collocated_locator(const std::shared_ptr<Ice::ObjectPrx>& locator) { search_->add_collocated(locator); }
   /// Whether `open` has found the locators of all replicas that the node knows.

@@ -76,7 +76,7 @@ node_process::~node_process() {
   lifetime_.on_hangup(nullptr);
   lifetime_.on_reload_refused(nullptr);
   if (registry_) registry_->leave_rollouts();
-  if (agent_) agent_->driver().say_farewell();
+  if (agent_) agent_->driver().announce_shutdown();
   driver_.stop();
   os::passed_sockets unused;
   if (locator_) locator_->stop(unused);  // stop it only now, because stopping servers still use it

@@ -25,8 +25,8 @@ class dial_plan {
   };
   enum class failure : std::uint8_t {
     refused,
-    somebody_else,  ///< the endpoint leads back to this process, or to one whose certificate has another name
-    no_answer,      ///< any other failure
+    wrong_peer,  ///< the endpoint leads back to this process, or to one whose certificate has another name
+    no_answer,   ///< any other failure
   };
 
   explicit dial_plan(std::vector<endpoint> endpoints) : endpoints_{std::move(endpoints)} {

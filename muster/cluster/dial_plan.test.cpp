@@ -19,7 +19,7 @@ constexpr dial_plan::endpoint near_and_new{.is_on_this_machine = true};
 constexpr dial_plan::endpoint near_and_used{.is_on_this_machine = true, .has_accepted = true};
 constexpr auto refuses = dial_plan::failure::refused;
 constexpr auto is_silent = dial_plan::failure::no_answer;
-constexpr auto has_stranger = dial_plan::failure::somebody_else;
+constexpr auto has_stranger = dial_plan::failure::wrong_peer;
 
 /// Returns the indexes of the endpoints that are tried, and the result. For example: "1 0 refused".
 std::string course_of_dial(const std::vector<failing_endpoint>& endpoints) {

@@ -27,7 +27,7 @@ class dialer : public std::enable_shared_from_this<dialer> {
     if (!index && plan_.is_refused()) return finish(fail(error{errc::unavailable, reason_}));
     if (!index) return finish(fail(rejection_.value_or(error{errc::io_error, reason_})));
     endpoint_ = *index;
-    endpoint_failure_ = failure::somebody_else;
+    endpoint_failure_ = failure::wrong_peer;
     const config::endpoint_text& endpoint = endpoints_[endpoint_];
     if (is_websocket(endpoint.transport)) {
       return handle_error({errc::unsupported, "ws and wss need Ice; link muster::runtime, not muster::actors"});
@@ -84,8 +84,8 @@ class dialer : public std::enable_shared_from_this<dialer> {
   }
 
   void handle_opened(std::unique_ptr<connection> open, bool leads_to_self) {
-    if (context_->is_somebody_else(address_, leads_to_self, open->peer_name())) {
-      return handle_failure(failure::somebody_else, "another node answers at this address");
+    if (context_->is_wrong_peer(address_, leads_to_self, open->peer_name())) {
+      return handle_failure(failure::wrong_peer, "another node answers at this address");
     }
     if (!leads_to_self) context_->receiver.handle_connection_accepted(address_);
     finish(dialed_connection{std::move(open), leads_to_self, endpoint_});
@@ -103,7 +103,7 @@ class dialer : public std::enable_shared_from_this<dialer> {
 
   void handle_failure(failure kind, const std::string& reason) {
     // An endpoint counts as refused only if none of its IP addresses has failed with `no_answer`.
-    if (kind != failure::somebody_else && endpoint_failure_ != failure::no_answer) endpoint_failure_ = kind;
+    if (kind != failure::wrong_peer && endpoint_failure_ != failure::no_answer) endpoint_failure_ = kind;
     if (reason_.empty() || (kind == failure::no_answer && !has_unanswered_attempt_)) reason_ = reason;
     has_unanswered_attempt_ = has_unanswered_attempt_ || kind == failure::no_answer;
     try_next_candidate();

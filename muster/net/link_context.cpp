@@ -137,7 +137,7 @@ void link_context::record_accepted(const std::string& address, std::size_t endpo
   if (expected_names_.contains(address) || departed_.contains(address)) accepted_endpoints_[address].insert(endpoint);
 }
 
-bool link_context::is_somebody_else(const std::string& address, bool is_this_process, std::string_view peer_name) {
+bool link_context::is_wrong_peer(const std::string& address, bool is_this_process, std::string_view peer_name) {
   const std::string expected = expected_name_at(address);
   // No particular node is expected here. That is normal for a seed, whose address may even be our own. But reject a
   // connection to ourselves at a removed node's address, because keeping it would prevent us from finding that node

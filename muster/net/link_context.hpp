@@ -98,7 +98,7 @@ struct link_context {
   void record_accepted(const std::string& address, std::size_t endpoint);
   /// Whether a connection to `address` has certainly reached a process other than the expected node. Logs why.
   /// `peer_name` is the name in the peer's certificate.
-  [[nodiscard]] bool is_somebody_else(const std::string& address, bool is_this_process, std::string_view peer_name);
+  [[nodiscard]] bool is_wrong_peer(const std::string& address, bool is_this_process, std::string_view peer_name);
 
   /// Logs only the first failure for each address. After `clear_failure(address)`, the next failure is logged again.
   /// `message` states the consequence and the remedy. Its default describes a failed attempt to connect.

@@ -29,7 +29,7 @@ agent_process::agent_process(const surroundings& around, grid::host& programs,
   auto found = grid_node::recall(read_file(files.grid), read_file(files.plans), configured).value();
   for (const auto& entry : found.events) around_.log.write(entry);
   for (const auto& known : found.grid.value_or(node_protocol::known_grid{}).replicas) {
-    locators_.emplace(machine_at(known.address.internal), grid_node::found_by::hearsay);
+    locators_.emplace(machine_at(known.address.internal), grid_node::found_by::referral);
   }
 
   const auto role = around_.machine < server_count ? catalog::host_role::server : catalog::host_role::agent;
@@ -119,7 +119,7 @@ void agent_process::perform(grid_node::ready effects) {
   for (const auto link : effects.closed_links) sockets_.erase(link);
   for (const auto& wanted : effects.new_links) connect(wanted);
   std::erase_if(locators_, [&](const auto& entry) {
-    return entry.second == grid_node::found_by::hearsay && !effects.strangers.empty() &&
+    return entry.second == grid_node::found_by::referral && !effects.strangers.empty() &&
            effects.strangers.contains(catalog::endpoints_text(proxy_of(entry.first).view()));
   });
   if (effects.wants_search) search(effects.connected_replicas);
@@ -193,7 +193,7 @@ void agent_process::search(const std::set<std::string>& connected_replicas) {
       if (!listed) return;
       input(&node::handle_replica_found, proxy, how);
       if (!is_believed) return;
-      for (const auto other : *listed) locators_.emplace(other, grid_node::found_by::hearsay);
+      for (const auto other : *listed) locators_.emplace(other, grid_node::found_by::referral);
     };
     around_.net.ask_locator(around_.machine, machine, strand_.guarded(take_answer));
   }

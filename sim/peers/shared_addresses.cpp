@@ -29,8 +29,7 @@ shared_addresses::outcome shared_addresses::dial(node_index from, node_index to,
       known.shared_has_accepted = true;
       return outcome::reaches_neighbour;
     } else {
-      plan.handle_failure(options_.leads_to == shared_endpoint::own_process ? failure::somebody_else
-                                                                            : failure::refused);
+      plan.handle_failure(options_.leads_to == shared_endpoint::own_process ? failure::wrong_peer : failure::refused);
     }
   }
   return plan.is_refused() ? outcome::refused : outcome::lost;

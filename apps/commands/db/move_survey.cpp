@@ -96,7 +96,7 @@ ice::server_repairs repairs_for(const std::string& node, const catalog::state& d
   };
   ice::server_repairs out;
   std::ranges::copy_if(servers.disabled, std::back_inserter(out.forgotten), find_there);
-  std::ranges::copy_if(servers.running, std::back_inserter(out.endangered), [&](const std::string& id) {
+  std::ranges::copy_if(servers.running, std::back_inserter(out.may_be_disabled), [&](const std::string& id) {
     const auto* server = find_there(id);
     return server != nullptr && server->activation == "always" && std::ranges::count(servers.disabled, id) == 0;
   });

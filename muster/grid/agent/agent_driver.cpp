@@ -66,7 +66,7 @@ result<void> agent_driver::open() {
   return {};
 }
 
-void agent_driver::say_farewell() {
+void agent_driver::announce_shutdown() {
   std::promise<void> said;
   const bool is_posted = strand_.post([&] {
     core_->handle_stop();

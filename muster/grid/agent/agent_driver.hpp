@@ -24,8 +24,8 @@
 namespace muster::agent_runtime {
 
 /// Runs the core, `agents::agent`, on a strand, and connects it to the disk, to the checker and to the node's sessions.
-/// Any thread may call it, and only `open`, `say_farewell` and `stop` block. Callbacks run on the strand, or in the
-/// caller's thread if the strand is overloaded or has stopped. They must not block.
+/// Any thread may call it, and only `open`, `announce_shutdown` and `stop` block. Callbacks run on the strand, or in
+/// the caller's thread if the strand is overloaded or has stopped. They must not block.
 class agent_driver {
  public:
   using edit_done = std::function<void(const result<void>&)>;
@@ -59,7 +59,7 @@ class agent_driver {
   /// longer belongs to a grid, the cached data of its former grid is discarded.
   [[nodiscard]] result<void> open();
   /// Notifies the replicas that the agent is shutting down. Returns when the message has been passed to `ports::send`.
-  void say_farewell();
+  void announce_shutdown();
   /// Stops the agent, after finishing any disk write in progress. Callers that still wait get no answer.
   void stop(bool is_reload = false);
 

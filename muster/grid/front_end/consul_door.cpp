@@ -101,7 +101,7 @@ void consul_front_end::read(const std::shared_ptr<os::http_exchange>& exchange, 
 result<bool> consul_front_end::wake_service(const consul::query& asked, instant arrival) {
   const auto state = backend_.current();
   const services::wake_request wanted{asked.wanted.name, asked.wanted.tags};
-  const auto sleepers = sleepers_for(wanted, state->services);
+  const auto sleepers = instances_to_wake(wanted, state->services);
   if (sleepers.empty()) return true;
   if (woken_.insert(wanted).second) backend_.start_service(wanted);
   if (strand_.now() < arrival + asked.wait) return false;

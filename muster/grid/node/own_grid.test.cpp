@@ -80,7 +80,7 @@ TEST(a_nodes_grid, changes_also_if_the_replicas_of_the_other_database_do_not_lis
   restarted_node node;
   const auto slave =
       node.connect(/*port=*/2, {.log_position = {.database = second_database}, .replicas = {{"b", proxy_at(2)}}},
-                   /*session_timeout=*/{}, found_by::hearsay, "b");
+                   /*session_timeout=*/{}, found_by::referral, "b");
   EXPECT_FALSE(node.subscribes_to(slave));
   EXPECT_TRUE(node.subscribes_to(node.meet("a", /*port=*/1, master_of(second_database, {{"a", proxy_at(1)}}))));
 }

@@ -101,7 +101,7 @@ struct new_link {
 enum class found_by : std::uint8_t {
   configuration,  ///< the locator is listed in Ice.Default.Locator, or runs in this process
   discovery,      ///< the locator answered IceLocatorDiscovery
-  hearsay,        ///< another locator reported this locator's endpoint
+  referral,       ///< another locator reported this locator's endpoint
 };
 
 struct outgoing {

@@ -100,7 +100,7 @@ TEST(source, a_node_deletes_no_data_for_a_deposed_master_even_if_no_other_replic
 }
 
 TEST(source, a_running_node_obeys_a_master_of_another_database_only_if_its_configuration_names_it) {
-  for (const auto origin : {found_by::hearsay, found_by::discovery, found_by::configuration}) {
+  for (const auto origin : {found_by::referral, found_by::discovery, found_by::configuration}) {
     test_node node;
     node.assign(test_plan());
     node.core.handle_closed(node.link, "restart", node.now);
@@ -114,7 +114,7 @@ TEST(source, a_starting_node_does_not_obey_a_strange_master_at_an_address_that_i
   test_node node;
   const auto slave = node.connect(/*port=*/2, {.replicas = {{"former", proxy_at(3)}}});
   const auto stranger = node.connect(/*port=*/3, {.is_master = true, .log_position = {.database = uuid{{7}}}},
-                                     /*session_timeout=*/{}, found_by::hearsay);
+                                     /*session_timeout=*/{}, found_by::referral);
   node.advance_time(500ms);
   EXPECT_FALSE(node.subscribes_to(stranger));
   EXPECT_TRUE(node.subscribes_to(slave));

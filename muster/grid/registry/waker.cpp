@@ -31,7 +31,7 @@ void waker::start_one(const services::wake_request& wanted) {
                      server.status.state == server_state::deactivating};
   };
   const deployment::reported_server* chosen = nullptr;
-  for (const auto* one : services::sleepers_for(wanted, state->services)) {
+  for (const auto* one : services::instances_to_wake(wanted, state->services)) {
     const auto* server = state->nodes.servers.find(one->server);
     if (server == nullptr) continue;
     const auto asked = asked_at_.find(one->server);

@@ -2,7 +2,7 @@
 
 namespace muster::services {
 
-std::vector<const instance*> sleepers_for(const wake_request& wanted, const view& all) {
+std::vector<const instance*> instances_to_wake(const wake_request& wanted, const view& all) {
   const auto* whole = all.find(wanted.service);
   if (whole == nullptr || whole->wakeable == 0) return {};
   std::vector<const instance*> out;

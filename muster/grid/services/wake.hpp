@@ -16,6 +16,6 @@ struct wake_request {
 
 /// Returns the instances that could be started for this request, or are already starting. The caller waits for one of
 /// them. The result is empty if an instance already serves, or if none can be started.
-[[nodiscard]] std::vector<const instance*> sleepers_for(const wake_request& wanted, const view& all);
+[[nodiscard]] std::vector<const instance*> instances_to_wake(const wake_request& wanted, const view& all);
 
 }  // namespace muster::services

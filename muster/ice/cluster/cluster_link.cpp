@@ -250,9 +250,9 @@ void cluster_link::handle_connected(const std::shared_ptr<dial>& attempt, std::s
     if (auto name = node_name_in_certificate(connection)) peer_name = *std::move(name);
   }
   const bool is_own_address = leads_to_self(connection);
-  if (context_->is_somebody_else(address_, is_own_address, peer_name)) {
+  if (context_->is_wrong_peer(address_, is_own_address, peer_name)) {
     close_connection(connection, Ice::ConnectionClose::Forcefully);
-    return handle_endpoint_failed(attempt, cluster::dial_plan::failure::somebody_else,
+    return handle_endpoint_failed(attempt, cluster::dial_plan::failure::wrong_peer,
                                   "another node answers at this address");
   }
   last_heartbeat_ = context_->now().time_since_epoch().count();

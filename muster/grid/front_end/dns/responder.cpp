@@ -110,7 +110,7 @@ lookups responder::find_lookups(const question& asked, const services::view& vie
         }
         if (auto [service, tags] = choose_service(kept.name.prefix, view); service != nullptr) {
           services::wake_request wanted{service->name, std::move(tags)};
-          if (!sleepers_for(wanted, view).empty()) out.asleep.insert(std::move(wanted));
+          if (!instances_to_wake(wanted, view).empty()) out.asleep.insert(std::move(wanted));
         }
       }
       if (!kept.content.is_alias() || !follows_aliases(asked.type)) continue;

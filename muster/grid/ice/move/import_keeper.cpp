@@ -220,23 +220,23 @@ result<void> import_keeper::repair_servers(const import_notes& notes, server_sta
     const auto* server = state->view.state.find_server(id);
     return server != nullptr && server->entry.server->activation == "always";
   };
-  // Drop a server from `endangered` once it is enabled and registrations work, unless its activation mode is `always`.
-  // Waiting to see it run would not work, because it may never be started.
-  std::erase_if(repairs_.endangered, [&](const std::string& id) {
+  // Drop a server from `may_be_disabled` once it is enabled and registrations work, unless its activation mode is
+  // `always`. Waiting to see it run would not work, because it may never be started.
+  std::erase_if(repairs_.may_be_disabled, [&](const std::string& id) {
     return !runs_always(id) && can_register && std::ranges::count(seen.disabled, id) == 0 &&
            std::ranges::count(seen.unknown, id) == 0;
   });
   for (const auto& id : bridge_->take_unregistered()) {
     const auto* server = state->view.state.find_server(id);
     if (server != nullptr && (runs_always(id) || disables_on_failure(*session_, server->entry.node))) {
-      add(repairs_.endangered, id);
+      add(repairs_.may_be_disabled, id);
     }
   }
   for (const auto& id : notes.disabled) {
     if (std::ranges::count(seen.unknown, id) != 0) add(repairs_.forgotten, id);
   }
   // Stop tracking servers that a Muster node reports, because IceGrid no longer manages them.
-  for (auto* ids : {&repairs_.endangered, &repairs_.forgotten}) {
+  for (auto* ids : {&repairs_.may_be_disabled, &repairs_.forgotten}) {
     std::erase_if(*ids, [&](const std::string& id) { return state->nodes.servers.find(id) != nullptr; });
   }
   repairs_.carry_out(*session_->proxy(), seen, can_register, log_);

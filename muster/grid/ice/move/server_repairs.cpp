@@ -39,7 +39,7 @@ result<void> server_repairs::save(const std::filesystem::path& database_director
 }
 
 void server_repairs::carry_out(IceGrid::AdminPrx& admin, server_states& seen, bool can_register, event_log& log) {
-  for (const auto& id : std::vector{endangered}) {
+  for (const auto& id : std::vector{may_be_disabled}) {
     const bool runs = has_id(seen.running, id);
     const bool has_failed = !runs && std::erase(seen.disabled, id) != 0;
     if (has_failed && can_register) {
@@ -50,7 +50,7 @@ void server_repairs::carry_out(IceGrid::AdminPrx& admin, server_states& seen, bo
                           "IceGrid disabled this server when it could not register during the migration, so Muster has "
                           "enabled it again; check that it starts"));
     }
-    if (runs || (has_failed && can_register)) std::erase(endangered, id);
+    if (runs || (has_failed && can_register)) std::erase(may_be_disabled, id);
   }
   for (const auto& id : std::vector{forgotten}) {
     if (has_id(seen.unknown, id)) continue;

@@ -14,7 +14,7 @@ namespace muster::ice {
 struct server_repairs {
   /// Servers that IceGrid may disable because they started while their registration could not reach it. A server stays
   /// in this list until it has been seen running, or has been enabled once.
-  std::vector<std::string> endangered{};
+  std::vector<std::string> may_be_disabled{};
   /// Disabled servers that may have to be disabled again, because an icegridnode forgets their state if it restarts.
   std::vector<std::string> forgotten{};
 

@@ -114,7 +114,7 @@ void replica_search::handle_failure(const std::string& endpoint, const failed_at
     const std::lock_guard lock{mutex_};
     auto* known = finish_request(endpoint, attempt.address);
     if (known == nullptr) return;
-    if (locators_.at(endpoint).origin == grid_node::found_by::hearsay && is_alias(attempt.address)) failure.clear();
+    if (locators_.at(endpoint).origin == grid_node::found_by::referral && is_alias(attempt.address)) failure.clear();
     if (std::exchange(known->logged_failure, failure) == failure || failure.empty()) return;
   }
   log_.write(
@@ -143,7 +143,7 @@ bool replica_search::is_alias(const peer_address& address) const {
 
 void replica_search::ask_for_locators(const std::shared_ptr<Ice::ObjectPrx>& locator) {
   const auto on_answer = [this](const std::shared_ptr<Ice::ObjectPrx>& locator_of_all_replicas) {
-    if (locator_of_all_replicas) add(locator_of_all_replicas, grid_node::found_by::hearsay);
+    if (locator_of_all_replicas) add(locator_of_all_replicas, grid_node::found_by::referral);
     const std::lock_guard lock{mutex_};
     for (auto& [endpoint, entry] : locators_) {
       if (asks_all_ && entry.addresses.empty()) resolve(endpoint, entry);
@@ -179,7 +179,7 @@ void replica_search::forget(const std::set<std::string>& strangers) {
   const auto is_stranger = [&](const auto& address) { return strangers.contains(address.second.replica); };
   const std::lock_guard lock{mutex_};
   std::erase_if(locators_, [&](const auto& item) {
-    return item.second.origin == grid_node::found_by::hearsay &&
+    return item.second.origin == grid_node::found_by::referral &&
            std::ranges::any_of(item.second.addresses, is_stranger);
   });
 }
@@ -194,7 +194,7 @@ void replica_search::forget_all_but(const std::vector<node_protocol::member>& me
   const std::lock_guard lock{mutex_};
   std::erase_if(locators_, [&](const auto& item) {
     const known_locator& entry = item.second;
-    return entry.origin == grid_node::found_by::hearsay && !kept.contains({entry.listed.host, entry.listed.port}) &&
+    return entry.origin == grid_node::found_by::referral && !kept.contains({entry.listed.host, entry.listed.port}) &&
            std::ranges::none_of(entry.addresses, is_in_use);
   });
 }

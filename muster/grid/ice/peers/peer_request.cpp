@@ -21,7 +21,7 @@ void ask_for_client_endpoints(const peer_contact& peer, const proxy_handler& don
   Ice::uncheckedCast<IceGrid::LocatorPrx>(locator)->getLocalRegistryAsync(done, failed);
 }
 
-peer_question ask_for_replica_of(std::string instance_name) {
+identity_query ask_for_replica_of(std::string instance_name) {
   return [id = Ice::Identity{"MusterReplica", std::move(instance_name)}](
              const peer_contact& peer, const proxy_handler& done, const exception_handler& failed) {
     Ice::uncheckedCast<Ice::LocatorPrx>(peer.proxy)->findObjectByIdAsync(id, done, failed);

@@ -28,14 +28,14 @@ using proxy_handler = std::function<void(const std::shared_ptr<Ice::ObjectPrx>&)
 using exception_handler = std::function<void(const std::exception_ptr&)>;
 /// A remote call that identifies the peer at the other end of a connection. Its result is a proxy with the endpoints
 /// that the peer publishes.
-using peer_question = std::function<void(const peer_contact&, const proxy_handler&, const exception_handler&)>;
+using identity_query = std::function<void(const peer_contact&, const proxy_handler&, const exception_handler&)>;
 
-/// Two `peer_question` functions, which request a replica's internal endpoints and its client endpoints. Each needs a
+/// Two `identity_query` functions, which request a replica's internal endpoints and its client endpoints. Each needs a
 /// connection to an endpoint of the same kind.
 void ask_for_internal_endpoints(const peer_contact& peer, const proxy_handler& done, const exception_handler& failed);
 void ask_for_client_endpoints(const peer_contact& peer, const proxy_handler& done, const exception_handler& failed);
-/// Returns a `peer_question` that asks a locator for the internal endpoints of the locator's own replica.
-[[nodiscard]] peer_question ask_for_replica_of(std::string instance_name);
+/// Returns a `identity_query` that asks a locator for the internal endpoints of the locator's own replica.
+[[nodiscard]] identity_query ask_for_replica_of(std::string instance_name);
 
 struct failed_attempt {
   /// A cause of the failure that the exception does not show.
@@ -70,7 +70,7 @@ struct peer_request {
   /// The proxy's settings apply to each attempt, such as its connection id, its timeout and its preference for TLS.
   std::shared_ptr<Ice::ObjectPrx> proxy;
   duration timeout{};
-  peer_question question{};
+  identity_query question{};
   /// Set this if no other request uses the proxy's connection id. The connector then closes the connections that it
   /// does not return. Otherwise Ice closes them when they are idle.
   bool is_exclusive{false};

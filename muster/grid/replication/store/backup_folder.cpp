@@ -41,7 +41,8 @@ result<std::uint64_t> write_backup_files(const std::filesystem::path& folder, co
 result<void> read_backup_again(const std::filesystem::path& folder) {
   auto written = database_reader::open(folder);
   if (!written) return fail(written.error());
-  return written->check_front().and_then([&] { return written->read_rows([](auto&&...) { return result<void>{}; }); });
+  return written->check_metadata().and_then(
+      [&] { return written->read_rows([](auto&&...) { return result<void>{}; }); });
 }
 
 /// Creates or removes a marker file. It never opens an existing file, because root may run this in another user's

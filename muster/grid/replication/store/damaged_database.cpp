@@ -11,7 +11,7 @@ result<std::filesystem::path> drop_harmless_damage(const data_directory& directo
   if (!source) return fail(std::move(source).error());
   auto kept = unused_file_name(directory.path(), "damaged");
   return find_sound_part(*source)
-      .and_then([&](const sound_part& part) { return rewrite_database(*source, part, directory.path(), kept); })
+      .and_then([&](const intact_part& part) { return rewrite_database(*source, part, directory.path(), kept); })
       .map([&] { return kept; });
 }
 

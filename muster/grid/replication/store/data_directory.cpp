@@ -110,7 +110,7 @@ result<bool> make_directory(const std::filesystem::path& path) {
 /// repair it. But an unreadable file is rejected if nothing shows that the directory is Muster's.
 result<void> check_compatible(const std::filesystem::path& path, bool has_lock_file) {
   const auto database = database_reader::open(path);
-  auto checked = database ? database->check_front() : fail(database.error());
+  auto checked = database ? database->check_metadata() : fail(database.error());
   if (checked || checked.error().code == errc::not_found) return {};
   if (checked.error().code == errc::permission_denied) {
     return fail(errc::invalid_argument, "{}", checked.error().message);

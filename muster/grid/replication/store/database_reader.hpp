@@ -29,7 +29,7 @@ class database_reader {
 
   /// Fails with `corrupt` if the list of tables or the table `meta` is corrupt, and with `incompatible` if the format
   /// is not supported.
-  [[nodiscard]] const result<void>& check_front() const noexcept { return front_; }
+  [[nodiscard]] const result<void>& check_metadata() const noexcept { return front_; }
   /// The format's version; 0 if the file does not state one.
   [[nodiscard]] std::uint64_t format() const noexcept { return format_; }
   /// The intact records of `meta`. Empty if the whole table may be outdated.

@@ -11,7 +11,7 @@ namespace {
 using meta_records = std::map<std::string, bytes, std::less<>>;
 
 /// Copies the rows and the log. Returns the digest.
-result<std::uint64_t> copy_content(database_reader& source, const sound_part& part, database_file& target) {
+result<std::uint64_t> copy_content(database_reader& source, const intact_part& part, database_file& target) {
   const auto digest = target.write_rows(source.generation(), std::bind_front(&database_reader::read_rows, &source));
   auto outcome = digest ? target.select(database_format::log_table, MDB_INTEGERKEY) : fail(digest.error());
   if (!outcome) return fail(std::move(outcome).error());
@@ -39,9 +39,9 @@ void set_own_records(meta_records& meta, std::uint64_t digest) {
 
 }  // namespace
 
-result<sound_part> find_sound_part(database_reader& source) {
+result<intact_part> find_sound_part(database_reader& source) {
   if (auto rows = source.read_rows([](auto&&...) { return result<void>{}; }); !rows) return fail(rows.error());
-  sound_part out;
+  intact_part out;
   replication::serial log_end;
   auto rest = source.read_log([&](replication::serial number, byte_view) {
     if (number != log_end) out.log_from = number;
@@ -59,7 +59,7 @@ result<sound_part> find_sound_part(database_reader& source) {
   return out;
 }
 
-result<std::uint64_t> copy_database(database_reader& source, const sound_part& part,
+result<std::uint64_t> copy_database(database_reader& source, const intact_part& part,
                                     const std::filesystem::path& directory) {
   auto target = begin_copy_of(source, directory);
   if (!target) return fail(std::move(target).error());
@@ -69,7 +69,7 @@ result<std::uint64_t> copy_database(database_reader& source, const sound_part& p
       .and_then([&] { return target->finish(); });
 }
 
-result<void> rewrite_database(database_reader& source, const sound_part& part, const std::filesystem::path& directory,
+result<void> rewrite_database(database_reader& source, const intact_part& part, const std::filesystem::path& directory,
                               const std::filesystem::path& kept_as) {
   auto target = begin_copy_of(source, directory);
   if (!target) return fail(std::move(target).error());

@@ -11,7 +11,7 @@
 namespace muster::os {
 
 /// The usable part of a database whose rows and `meta` are intact.
-struct sound_part {
+struct intact_part {
   /// The log is intact from this serial on. That part includes every change that may be unacknowledged.
   replication::serial log_from;
   /// Set if older log entries or spare pages are corrupt. A copy leaves them out.
@@ -19,15 +19,15 @@ struct sound_part {
 };
 
 /// Reads the whole database. Fails with `corrupt` if a part that the replica needs is corrupt.
-[[nodiscard]] result<sound_part> find_sound_part(database_reader& source);
+[[nodiscard]] result<intact_part> find_sound_part(database_reader& source);
 
 /// Writes a copy in the same format into `directory`, which has no database. Returns its size in bytes.
-[[nodiscard]] result<std::uint64_t> copy_database(database_reader& source, const sound_part& part,
+[[nodiscard]] result<std::uint64_t> copy_database(database_reader& source, const intact_part& part,
                                                   const std::filesystem::path& directory);
 
 /// Replaces the database that `source` reads with its intact `part`, in the current format. The new file counts as a
 /// copy only if the former one did. For `kept_as`, see `database_file::finish`.
-[[nodiscard]] result<void> rewrite_database(database_reader& source, const sound_part& part,
+[[nodiscard]] result<void> rewrite_database(database_reader& source, const intact_part& part,
                                             const std::filesystem::path& directory,
                                             const std::filesystem::path& kept_as);
 

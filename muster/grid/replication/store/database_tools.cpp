@@ -52,7 +52,7 @@ result<held_database> hold_database(const std::filesystem::path& directory) {
   }
   auto reader = database_reader::open(directory);
   if (!reader) return fail(std::move(reader).error());
-  if (!reader->check_front()) return fail(reader->check_front().error());
+  if (!reader->check_metadata()) return fail(reader->check_metadata().error());
   out.reader.emplace(*std::move(reader));
   return out;
 }
