@@ -50,7 +50,8 @@ struct application final : counted<application> {
   /// application (ownership.hpp). `owned->problems` reports the entries left out.
   std::shared_ptr<const descriptor::contents> owned;
   std::uint64_t row_key;
-  /// The unfinished rollout, usually null. `expanded` has the new version of each server that the rollout has switched.
+  /// The unfinished rollout, usually null. For each server that the rollout has already updated, `expanded` contains
+  /// the new version.
   std::shared_ptr<const catalog::rollout> rollout;
   version_history history;
   std::optional<update_strategy> strategy;  ///< the stored value; `strategy_of` returns the effective strategy

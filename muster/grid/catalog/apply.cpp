@@ -15,7 +15,7 @@ namespace muster::catalog {
 
 namespace {
 
-/// The error for a change of an object that an application defines.
+/// Returns the error that rejects a direct change to an object, because an application defines that object.
 [[nodiscard]] result<void> refuse_deployed(std::string_view verb, const object& existing) {
   return fail(errc::conflict,
               "{} object `{}' is not allowed: the object was added with the application descriptor `{}'", verb,
@@ -277,7 +277,7 @@ struct dispute_visitor {
   auto applied = std::visit(applier{current, serial, rows, origin}, proposed);
   if (applied && may_change_owners) {
     state_editor editor{current};
-    editor.put_applications(editor.take_applications());  // decides again who owns each name
+    editor.put_applications(editor.take_applications());  // reinsert the applications to resolve name clashes anew
   }
   return applied;
 }

@@ -39,7 +39,8 @@ namespace {
   if (auto groups_exist = check_groups_exist(current, contents, record.id()); !groups_exist) return groups_exist;
   const auto* before = current.find_application(record.id());
   if (before == nullptr) return {};
-  // `owned` is `expanded` without the entries that are not in effect, for example because their names were taken.
+  // Reject an update that removes a replica group which another application uses. Only the groups that the old version
+  // really owned count.
   return check_groups_unused(current, *before->owned, contents, record.id(), "update");
 }
 

@@ -76,7 +76,8 @@ struct sync_application {
   /// If true, the application starts to keep a history of its versions. The master sets this once all replicas can
   /// store such a history.
   bool begins_history{false};
-  /// If not set, the application keeps its strategy. If set, the change is encoded as if `begins_history` were true.
+  /// The application's new update strategy; if unset, the current one stays. A change that has a strategy is encoded as
+  /// if `begins_history` were true.
   std::optional<update_strategy> strategy{};
 };
 
@@ -86,7 +87,7 @@ struct sync_application {
 struct update_application {
   edit_stamp edit;
   std::shared_ptr<const IceGrid::ApplicationUpdateDescriptor> update;
-  bool begins_history{false};  ///< as in `sync_application`
+  bool begins_history{false};  ///< if true, the application starts to keep a history of its versions
 };
 
 struct remove_application {
@@ -96,7 +97,8 @@ struct remove_application {
 /// Begins or advances an application's rollout. A sync or a removal of the application ends it.
 struct set_rollout {
   std::shared_ptr<const catalog::rollout> rollout;
-  std::shared_ptr<const rollout_record> record{};  ///< null while a replica is older than 0.6.0
+  /// The entry for the rollout log. Null if any replica is older than 0.6.0, the first release with that log.
+  std::shared_ptr<const rollout_record> record{};
 };
 
 /// Records the progress of a rolling restart, or the interruption of a rollout. No application is changed.

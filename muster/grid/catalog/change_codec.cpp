@@ -255,8 +255,9 @@ release version_needed_for(const change& proposed) {
   if (std::holds_alternative<put_token>(proposed)) return release_with::tokens;
   if (const auto* services = std::get_if<change_services>(&proposed)) {
     if (needs_second_format(services->edit)) return release_with::second_service_format;
-    // Only edits that add a record need the newer release. Health updates and removals stay allowed while a replica of
-    // an older release is present, so that it can join once the last instance is removed.
+    // Require a release with service discovery only for edits that add a record. Health updates and removals must stay
+    // possible while an older replica is present, because that replica can join only after the last instance is
+    // removed.
     const auto* judged = std::get_if<judge_adapter>(&services->edit);
     const bool withdraws = judged != nullptr && judged->verdict == adapter_verdict::dead;
     return withdraws || std::holds_alternative<register_instance>(services->edit) ? release_with::services

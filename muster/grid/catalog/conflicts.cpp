@@ -98,7 +98,7 @@ result<void> check_groups_exist(const state& current, const descriptor::contents
   for (const auto& adapter : added.adapters) {
     if (adapter.replica_group.empty() || own_groups.contains(adapter.replica_group)) continue;
     const auto* group = current.find_replica_group(adapter.replica_group);
-    // A stored group of this same application does not count: `added` no longer has it.
+    // Treat a group from this application's stored version as missing, because the new version no longer defines it.
     if (group == nullptr || !group->is_deployed() || group->deployment->application->text() == application_name) {
       return fail(group_missing(location_text(application_name, adapter), adapter.replica_group));
     }

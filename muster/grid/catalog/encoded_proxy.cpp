@@ -30,7 +30,7 @@ byte_view read_endpoint(ice_reader& reader) noexcept {
   reader.take(type_bytes);
   const std::int32_t encapsulation_bytes = reader.i32();
   if (std::cmp_less(encapsulation_bytes, encapsulation_header_bytes)) reader.set_failed();
-  // The four bytes of the size are already read.
+  // Skip the rest of the encapsulation. Its size includes the four bytes that were just read.
   if (!reader.failed()) reader.take(static_cast<std::size_t>(encapsulation_bytes) - 4);
   return read_since(start, reader);
 }

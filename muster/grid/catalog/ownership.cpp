@@ -39,7 +39,8 @@ class id_arbiter {
     }
   }
 
-  /// Claims the servers and adapters whose `is_from_template` equals `from_templates`.
+  /// Tries to reserve the ids of the application's servers and adapters: those from templates if `from_templates` is
+  /// true, and otherwise the rest.
   void claim_servers(claimant& app, bool from_templates) {
     for (const auto& server : app.record->expanded->servers) {
       if (server.is_from_template == from_templates) claim_server(app, server);
@@ -77,7 +78,7 @@ class id_arbiter {
 
   void claim_adapter(claimant& app, const descriptor::adapter_entry& adapter) {
     const auto position = app.server_positions.find(adapter.server);
-    if (position == app.server_positions.end()) return;  // the adapter's server has lost its id to another server
+    if (position == app.server_positions.end()) return;  // skip the adapter, because its server's id was already taken
     const claim_context context{app, location_text(app.record->id(), adapter), &app.owned.servers[position->second]};
     // An application may define the same server id on two nodes. Skip the adapters of the server that lost the id.
     if (context.server->node != adapter.node || !claim_adapter_id(context, "adapter", adapter.id)) return;
@@ -98,8 +99,8 @@ class id_arbiter {
     return is_new;
   }
 
-  /// Removes the objects that already have an owner, and claims the rest. An object that is in both lists does not
-  /// conflict with itself, because both lists are checked before anything is claimed.
+  /// Removes from both lists the objects whose identities are taken, and reserves the remaining identities. Both lists
+  /// are checked before anything is reserved, so an object that is in both does not conflict with itself.
   void claim_objects(const claim_context& context, std::vector<descriptor::object_entry>& objects,
                      std::vector<descriptor::object_entry>& allocatables) {
     const auto is_lost = [&](const descriptor::object_entry& entry) {

@@ -7,7 +7,8 @@
 namespace muster::catalog {
 
 struct ownership {
-  /// The applications with `owned` filled in. If several entries claim an id, only the winner appears in an `owned`.
+  /// The applications, each with its `owned` list of the definitions that are in effect. If several definitions use the
+  /// same id, only the one that gets the id is listed.
   std::vector<ref<application>> applications;
   disputed_names disputed;
 };

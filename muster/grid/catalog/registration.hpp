@@ -28,7 +28,7 @@ inline constexpr auto health_names = std::to_array<std::string_view>({"passing",
 /// The kinds of health check. Three kinds are special:
 /// - A `maintenance` check is always critical.
 /// - An `external` check never runs or expires. Its status is the one last written to the catalog.
-/// - A `script` check exists only at its agent; see `without_request`.
+/// - A `script` check exists only at its agent. Other machines see it as an `external` check.
 enum class check_kind : std::uint8_t { ttl, http, tcp, maintenance, grpc, external, script };
 inline constexpr auto check_kind_names =
     std::to_array<std::string_view>({"ttl", "http", "tcp", "maintenance", "grpc", "external", "script"});
@@ -57,7 +57,7 @@ struct agent_only_fields {
 };
 
 struct check_definition {
-  std::string id{};  ///< unique in the database, or at its agent
+  std::string id{};  ///< unique among the checks of the database, or of the agent that stores the check
   std::string name{};
   std::string notes{};
   check_kind kind{check_kind::ttl};
@@ -107,7 +107,8 @@ struct tagged_address {
 };
 
 struct registration {
-  /// The instance's id is unique in the database, or on its host. If its address is empty, `caller` is used instead.
+  /// The registered instance. Its id is unique in the database, or on its host. If its address is empty, the address in
+  /// `caller` is used instead.
   service_instance instance{};
   std::string caller{};
   std::uint16_t passing_weight{1};
@@ -167,7 +168,7 @@ struct deregister_instance {
   std::string reason{};
 };
 struct put_check {
-  std::string instance{};  ///< empty for a check of the host
+  std::string instance{};  ///< the id of the instance to check; empty for a check of the host
   service_check check{};
 };
 struct remove_check {

@@ -119,7 +119,7 @@ result<void> check_rules(const host& wanted) {
     return fail(errc::invalid_argument, "a node needs a name and an address");
   }
   if (auto valid = check_line("a node's name", wanted.name, service_name_bytes_max); !valid) return valid;
-  // A host's address, id and metadata have the same limits as an instance's.
+  // Check the host's address, id and metadata as if they were an instance's, because the limits are the same.
   if (auto valid = check_limits({.name = "node", .address = wanted.address, .id = wanted.id, .meta = wanted.meta});
       !valid) {
     return valid;

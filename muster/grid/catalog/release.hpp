@@ -15,7 +15,7 @@ struct release {
   friend constexpr auto operator<=>(const release&, const release&) = default;
 };
 
-/// Older than every release, so every process meets this requirement.
+/// A version that is older than every release. As a minimum version, it accepts every process.
 inline constexpr release any_release{};
 
 /// Reads the version that a process has announced, such as "0.7.0". Returns `any_release` unless the text starts with
@@ -39,7 +39,8 @@ inline constexpr release rollouts{0, 2};
 inline constexpr release services{0, 2};
 
 inline constexpr release consistent_reads{0, 3};
-inline constexpr release extended_descriptors{0, 3};  ///< see `registry::deploys_what_0_2_refuses`
+/// Server descriptors that replicas older than 0.3 would consider invalid.
+inline constexpr release extended_descriptors{0, 3};
 inline constexpr release forced_sync{0, 3};
 inline constexpr release grpc_checks{0, 3};
 inline constexpr release second_service_format{0, 3};

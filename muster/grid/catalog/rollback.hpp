@@ -7,8 +7,9 @@
 
 namespace muster::catalog {
 
-/// Returns the application's effective update strategy. An application stored before 0.7.0 has none. It gets the
-/// default delay and stable time, and uses start-first if its last update did.
+/// Returns the application's effective update strategy. An application stored before 0.7.0 has no stored strategy, so
+/// it gets the default delay and stable time. It starts new copies before stopping old ones only if its last update did
+/// so.
 [[nodiscard]] update_strategy strategy_of(const application& stored);
 /// Whether `strategy` need not be stored: it is the default, and `strategy_of` would return it anyway once `target` is
 /// deployed. `stored` is null for a new application.
@@ -24,9 +25,9 @@ namespace muster::catalog {
 /// Does nothing unless both descriptors were made by `muster run`.
 void choose_ids(const application& stored, bool starts_first, IceGrid::ApplicationDescriptor& wanted);
 
-/// The descriptor that rolls the application back to version `number`. A program of `muster run` keeps its current
-/// copies. It also regains copies that a later update removed because `--copies` was omitted. If `starts_first` is not
-/// set, the application's strategy applies.
+/// The descriptor that rolls the application back to version `number`. For a program of `muster run`, the number and
+/// placement of copies stay as they are, except that copies are restored if a later update removed them only because
+/// `--copies` was omitted. If `starts_first` is not set, the application's strategy applies.
 ///
 /// Fails with `not_found` for an unknown version, and with `invalid_argument` if start-first is requested but not
 /// possible.

@@ -14,11 +14,12 @@ namespace muster::catalog {
 namespace {
 
 constexpr std::uint8_t first_rollout_format = 1;
-/// This format is written only for a rollout that has a stable time.
+/// The version of the encoding that is used only for a rollout with a `stable_time`.
 constexpr std::uint8_t rollout_format_with_stable_time = 2;
 constexpr std::uint8_t rollout_format_with_strategy = 3;
 
-/// Maps each adapter id and object to the server or group that has it. Keys and values are phrases for messages.
+/// Maps each adapter id and object to the server or group that has it. Both keys and values are worded for use in error
+/// messages.
 std::map<std::string, std::string> holders_in(const descriptor::contents& contents) {
   std::map<std::string, std::string> holders;
   const auto add = [&](const std::string& holder, const std::string& id, const auto& objects) {
@@ -93,7 +94,8 @@ descriptor::contents expand_during(const IceGrid::ApplicationDescriptor& stored,
     out.servers.push_back(server);
     if (std::ranges::count(out.nodes, server.node) == 0) out.nodes.push_back(server.node);
   }
-  // A new group is added with its first switched member. An existing group keeps its settings until the rollout ends.
+  // Add a new replica group as soon as the rollout has updated one of its members. An existing group keeps its old
+  // settings until the rollout ends.
   std::set<std::string_view> new_groups;
   for (const auto& entry : target.adapters) {
     if (!switched.contains(entry.server)) continue;

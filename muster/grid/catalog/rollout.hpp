@@ -26,7 +26,7 @@ struct rollout {
   std::vector<step> steps{};  ///< the added and changed servers
   std::size_t switched{0};    ///< the first `switched` servers in `steps` use the new descriptor
   std::string failure{};      ///< why the rollout is being undone; empty while it goes forward
-  duration stable_time{};     ///< how long each switched server must stay healthy
+  duration stable_time{};     ///< how long each updated server must stay healthy
   /// If set, it becomes the application's strategy when the rollout completes.
   std::optional<update_strategy> strategy{};
 };
@@ -36,8 +36,8 @@ struct rollout {
 /// Decodes a rollout, even from untrusted input. Fails with `corrupt` or `incompatible`.
 [[nodiscard]] result<std::shared_ptr<const rollout>> decode_rollout(byte_view input);
 
-/// Expands an application during a rollout: servers that are already switched come from the rollout's target, and the
-/// others from `stored`. If `rolling` is null, expands only `stored`.
+/// Expands an application's templates and variables during a rollout. Servers that the rollout has already updated come
+/// from its new descriptor, and the others from `stored`. If `rolling` is null, expands only `stored`.
 [[nodiscard]] descriptor::contents expand_during(const IceGrid::ApplicationDescriptor& stored, const rollout* rolling);
 
 /// Checks that an update can be rolled out one server at a time. Fails with `conflict` if an adapter id or an object

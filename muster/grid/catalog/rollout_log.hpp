@@ -37,7 +37,7 @@ struct rollout_record {
   std::string id{};
   rollout_kind kind{};
   rollout_stage stage{};
-  std::vector<std::string> applications{};  ///< only a restart has more than one
+  std::vector<std::string> applications{};  ///< the affected applications; only a restart has more than one
   std::int32_t revision{0};                 ///< the application's revision before the rollout
   std::string user{};
   std::int64_t begun_ms{0};
@@ -46,15 +46,15 @@ struct rollout_record {
   bool allows_down_nodes{false};
   bool is_undo_asked{false};
   std::vector<std::string> left_out{};  ///< servers that were skipped because their nodes were unavailable
-  // The following members have the same meaning as in `rollout`. A restart cannot be rolled back, so its first failure
-  // ends it.
+  // The rollout's timing and progress, as in `struct rollout`. One difference: `failure` ends a rolling restart at
+  // once, because a restart cannot be rolled back.
   duration delay{};
   duration stable_time{};
   std::vector<step> steps{};
   std::uint64_t switched{0};
   std::string failure{};
-  /// The encoded descriptor from before the rollout. Set only if a new master has taken the rollout over and completed
-  /// it.
+  /// The application's encoded descriptor from before the rollout, so that the rollout can be undone. Set only if a new
+  /// master completed the rollout after a failover.
   bytes replaced{};
 
   [[nodiscard]] bool has_ended() const noexcept { return stage >= rollout_stage::complete; }

@@ -38,12 +38,12 @@ struct application_row {
 /// The decoded rows of an object and of an adapter. The members point into the encoded bytes.
 struct object_row {
   std::string_view type;
-  byte_view proxy;  ///< known to be well formed
+  byte_view proxy;  ///< an encoded proxy, already validated
 };
 struct adapter_row {
   std::string_view id;
   std::string_view replica_group;
-  byte_view proxy;  ///< known to be well formed
+  byte_view proxy;  ///< an encoded proxy, already validated
 };
 /// These functions decode a row's value. They fail with `corrupt` for malformed bytes, and with `incompatible` for an
 /// unknown version.

@@ -26,7 +26,7 @@ row_cursor::row_cursor(state snapshot)
       application_{state_.applications().begin()},
       rollout_{state_.applications().begin()} {
   for (const auto& one : state_.objects()) {
-    // A deployed object has no row of its own: it is part of its application's row.
+    // Skip objects that an application defines, because they are stored in the application's row.
     if (!one.is_deployed()) objects_.emplace_back(one.row_key(), &one);
   }
   for (const auto& one : state_.adapters()) adapters_.emplace_back(one.row_key(), &one);

@@ -30,7 +30,7 @@ class row_cursor {
   [[nodiscard]] std::optional<row> next_in(table source);
 
   state state_;
-  /// The remaining records with their keys, in reverse order.
+  /// The records that `next` has yet to return, with their row keys, in reverse order.
   std::vector<std::pair<std::uint64_t, const object*>> objects_;
   std::vector<std::pair<std::uint64_t, const adapter*>> adapters_;
   std::vector<std::pair<std::uint64_t, const former_version*>> versions_;

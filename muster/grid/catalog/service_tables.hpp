@@ -16,7 +16,7 @@ struct stored_registration {
   std::uint64_t row_key{0};
 };
 
-/// A host with its instances, by their ids. Copies are cheap.
+/// A host and its service instances, which are keyed by id. Copying this struct is cheap.
 struct hosted {
   std::shared_ptr<const catalog::host> host{};
   named_map<stored_registration> instances{};
@@ -36,11 +36,12 @@ struct withdrawal {
   std::uint64_t row_key{0};
 };
 
-/// The part of a `state` that `change_services` changes.
+/// The service discovery data of a `state`, such as the registered instances.
 struct service_tables {
   named_map<stored_registration> instances;
   named_map<std::string> instance_of_check;
-  named_map<withdrawal> withdrawals;  ///< by adapter id; the adapter always exists
+  /// Dynamic adapters that are excluded from lookups, keyed by the id of an existing adapter.
+  named_map<withdrawal> withdrawals;
   named_map<stored_host> external_hosts;
 
   /// Find an instance by its own id, or by the id of one of its checks. Both return null if there is no such instance.

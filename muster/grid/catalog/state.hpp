@@ -58,7 +58,7 @@ class state {
   // Well-known objects, registered directly or by applications.
   [[nodiscard]] const object* find_object(identity_view id) const noexcept { return objects_.find(id); }
   [[nodiscard]] const object_map& objects() const noexcept { return objects_; }
-  /// Null if no object has this type.
+  /// Returns the well-known objects of this type, or null if there are none.
   [[nodiscard]] const object_map* find_objects_of_type(std::string_view type) const noexcept {
     const auto* found = types_.find(type);
     return found != nullptr ? &found->objects : nullptr;

@@ -26,7 +26,8 @@ template <typename Index>
   return object::make_deployed(std::move(type), proxy.content(), application_name);
 }
 
-/// Like `editable`, but creates the group if it is missing.
+/// Returns the replica group `id` for modification. Copies the group first if it is shared, and creates it if it is
+/// missing.
 [[nodiscard]] replica_group& editable_group(group_map& groups, std::string_view id) {
   if (auto* unshared = groups.find_unshared(id)) return *unshared;
   if (groups.find(id) == nullptr) groups.set(ref<replica_group>{new replica_group{id}});
@@ -117,7 +118,7 @@ void state_editor::put_applications(std::vector<ref<application>> applications) 
 }
 
 void state_editor::deploy(const application& application) {
-  // `owned` leaves out the entries whose names are already taken, for example by another application.
+  // Deploy only the entries in `owned`, which omits those whose names are taken, for example by another application.
   for (const auto& group : application.owned->replica_groups) {
     editable_group(state_.groups_, group.id).deployment =
         std::make_shared<const group_deployment>(group_deployment{group, application.name});

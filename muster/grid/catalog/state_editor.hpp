@@ -24,8 +24,8 @@ class state_editor {
   void erase_object(identity_view id);
   void erase_adapter(std::string_view id);
 
-  /// Inserts an application with all its entries, or replaces the one with the same name. An adapter of
-  /// another application may be a member of a replica group that this one defines. The replacement keeps it a member.
+  /// Inserts an application with all its entries, or replaces the one with the same name. After a replacement, the
+  /// adapters of other applications are still members of this application's replica groups.
   void put_application(const ref<application>& application);
   void erase_application(std::string_view name);
 

@@ -124,7 +124,8 @@ class trie_node {
     return result;
   }
 
-  /// Overwrites a slot that led to `records_before` records. The node must be unshared. No reference count changes.
+  /// Overwrites the slot at `position`. `records_before` is the number of records under the old slot. The node must be
+  /// unshared. No reference count changes.
   void replace(std::size_t position, slot replacement, std::size_t records_before) noexcept {
     at(position) = replacement;
     records_ = static_cast<std::uint32_t>(records_ - records_before + replacement.records());
@@ -137,8 +138,8 @@ class trie_node {
   }
 
  private:
-  /// Called before the reference counts of all children are changed. The children are rarely in the processor's cache,
-  /// so without prefetching, the atomic operations would wait for one cache miss after another.
+  /// Prefetches the reference counts of all children, before they are changed. The children are rarely in the
+  /// processor's cache, so without prefetching, the atomic operations would wait for one cache miss after another.
   void prefetch_all() const noexcept {
     for (std::size_t i = 0, end = slots(); i != end; ++i) at(i).prefetch();
   }

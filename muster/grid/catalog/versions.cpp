@@ -36,8 +36,8 @@ version_history history_after(const application& before, const sync_application&
   former_version replaced{.row_key = serial, .application_key = before.row_key};
   if (encoded == descriptor::encode(descriptor::with_copies_of(before.info->descriptor, *change.descriptor))) {
     if (!out.empty()) return out;
-    // This change creates no version, but overwrites the application's last editor and time. So save those in a record
-    // for version 0.
+    // This change creates no new version, but it overwrites the application's last editor and time. Keep the old values
+    // in a placeholder for version 0, so that the history still shows who deployed version 1.
     replaced.replaced = current.deployed;
   } else {
     replaced.number = current.number;

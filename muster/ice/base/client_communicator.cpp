@@ -14,7 +14,7 @@ result<Ice::CommunicatorPtr> make_client_communicator(config::property_map prope
   properties.erase("Ice.Admin.Endpoints");
   properties.erase("Ice.PrintProcessId");
   try {
-    // The TLS plug-in is linked into the program, but Ice loads it only if Ice.Plugin.IceSSL is set.
+    // Register the TLS plug-in, which is linked into the program. Ice loads it only if Ice.Plugin.IceSSL is set.
     Ice::registerIceSSL(/*loadOnInitialize=*/false);
     Ice::InitializationData init_data;
     init_data.properties = Ice::createProperties();

@@ -12,7 +12,7 @@ std::string remote_address(const Ice::ConnectionPtr& connection) {
       }
     }
   } catch (const Ice::LocalException&) {
-    // The connection has closed.
+    // The connection has closed, so its address is no longer known.
   }
   return "an unknown address";
 }

@@ -49,7 +49,7 @@ void log_if_large_reply(const Ice::CommunicatorPtr& communicator, std::string_vi
     const auto plugin = communicator->getPluginManager()->getPlugin(large_reply_log::name);
     std::static_pointer_cast<large_reply_log>(plugin)->record(operation, result_bytes);
   } catch (const Ice::LocalException&) {
-    // The communicator is being destroyed.
+    // Skip the warning, because the communicator is being destroyed.
   }
 }
 

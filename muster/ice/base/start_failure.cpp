@@ -23,7 +23,8 @@ struct tls_cause {
   std::string_view allowed_values;
 };
 
-// The first phrase that is found is used, so longer phrases come before the shorter ones that they contain.
+// The known errors of the TLS plug-in. The first matching phrase wins, so longer phrases come before the shorter ones
+// that they contain.
 constexpr std::array tls_causes{
     tls_cause{"CA certificate",
               {"IceSSL.CAs", "IceSSL.CertAuthFile", "IceSSL.CertAuthDir", "IceSSL.DefaultDir"},

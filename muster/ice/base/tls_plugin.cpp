@@ -27,7 +27,7 @@ std::shared_ptr<IceSSL::OpenSSL::Plugin> tls_plugin_of(const Ice::CommunicatorPt
 }  // namespace
 
 bool has_secure_endpoint(std::string_view endpoints) {
-  // The transport is the first word of an endpoint.
+  // Check each endpoint's transport, which is its first word.
   while (!endpoints.empty()) {
     const auto colon = endpoints.find(':');
     const auto endpoint = trim_front(endpoints.substr(0, colon), " \t\n");
@@ -44,7 +44,7 @@ void configure_tls_plugin(config::property_map& properties, bool is_needed) {
   const bool is_configured = first != properties.end() && first->first.starts_with(prefix);
   const auto plugin = properties.find("Ice.Plugin.IceSSL");
   const std::string plugin_value = plugin == properties.end() ? std::string{} : plugin->second;
-  // Ice for scripting languages accepts Ice.Plugin.IceSSL=1. Ice for C++ needs the plug-in's entry point as the value.
+  // Set the plug-in's entry point. This also replaces the value "1", which only Ice for scripting languages accepts.
   if (plugin_value == "1" || (plugin_value.empty() && (is_needed || is_configured))) {
     properties.insert_or_assign("Ice.Plugin.IceSSL", "IceSSL:createIceSSL");
   }

@@ -23,7 +23,7 @@ namespace muster::ice {
 /// `IceSSL.VerifyDepthMax` gets Muster's default.
 void configure_tls_plugin(config::property_map& properties, bool is_needed);
 
-/// OpenSSL's context with this process's certificate; null without the plug-in IceSSL.
+/// Returns the OpenSSL context that holds this process's certificate, or null if the IceSSL plug-in is not loaded.
 [[nodiscard]] ssl_ctx_st* tls_context_of(const std::shared_ptr<Ice::Communicator>& communicator);
 
 /// Lets an object adapter accept only those TLS connections whose certificate is verified and has a role. Unlike

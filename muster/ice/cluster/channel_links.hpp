@@ -25,8 +25,8 @@ class channel_links final : public std::enable_shared_from_this<channel_links> {
   [[nodiscard]] cluster::send_outcome send(const std::string& address, const cluster::shared_frame& frame);
   [[nodiscard]] bool has_room(const std::string& address, std::size_t frame_bytes) const;
   [[nodiscard]] std::size_t in_flight_bytes(const std::string& address) const;
-  /// Call this after `cluster::transport::expect` has declared which node lives at the address. A connection that
-  /// does not lead to that node is closed.
+  /// Closes the connection to `address` unless it leads to the expected node. Call this after
+  /// `cluster::transport::expect` has declared which node that is.
   void check_expected_node(const std::string& address);
   void disconnect(const std::string& address);
   void connect(const std::string& address);

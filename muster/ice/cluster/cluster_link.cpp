@@ -223,7 +223,8 @@ void cluster_link::try_next_endpoint(const std::shared_ptr<dial>& attempt) {
   try {
     const auto proxy = communicator_->stringToProxy("node -o:" + text)
                            ->ice_collocationOptimized(false)
-                           // Two addresses get separate connections even if they share an endpoint.
+                           // Use the address as the connection id, so that two addresses with a common endpoint do not
+                           // share a connection.
                            ->ice_connectionId(address_)
                            ->ice_endpointSelection(Ice::EndpointSelectionType::Ordered);
     proxy->ice_getConnectionAsync(
@@ -280,7 +281,7 @@ void cluster_link::handle_connected(const std::shared_ptr<dial>& attempt, std::s
       link->last_heartbeat_ = link->context_->now().time_since_epoch().count();
     }
   });
-  // Ice calls the callback immediately if the connection is already closed.
+  // Watch for the connection to close. If it is already closed, Ice calls the callback immediately.
   connection->setCloseCallback([self](const Ice::ConnectionPtr& closed) { self->handle_closed(closed); });
   if (reason != close_reason::none) return reject(connection, reason, peer_name, expected_name);
   context_->clear_failure(address_);

@@ -20,8 +20,8 @@
 
 namespace muster::ice {
 
-/// A frame is "in flight" from when `cluster_link::send` accepts it until it is written to the socket or lost.
-/// This overhead is added to the size of each such frame, to account for the objects that Ice allocates for it.
+/// The bytes added to each queued frame's size, to account for the objects that Ice allocates for it. A frame counts as
+/// "in flight" from when `cluster_link::send` accepts it until it is written to the socket or lost.
 inline constexpr std::size_t flight_overhead_bytes = cluster::transport_overhead_bytes_max;
 
 /// The connection to one address for one `cluster::channel` (a kind of traffic), and the frames queued for it.
@@ -42,8 +42,8 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
   [[nodiscard]] std::size_t in_flight_bytes() const noexcept { return in_flight_bytes_; }
   [[nodiscard]] const std::string& address() const noexcept { return address_; }
 
-  /// Call this after `cluster::transport::expect` has declared which node lives at the address. The connection is
-  /// closed if it leads back to this process, or if the peer's certificate does not have that node's name.
+  /// Closes the connection if it leads back to this process, or if the peer's certificate lacks the expected node's
+  /// name. Call this after `cluster::transport::expect` has declared which node that is.
   void check_expected_node();
   /// Retires the link if it has no connection and no queued frames. A retired link never accepts frames again, so
   /// its owner can remove it.
@@ -54,14 +54,14 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
   void disconnect();
   /// Connects in advance, without waiting for a frame. Does nothing if already connected or connecting.
   void connect_if_idle();
-  /// After `close`: aborts the connection and drops the unsent frames.
+  /// Aborts the connection and drops the unsent frames. Call this only after `close`.
   void abort();
 
  private:
   enum class state : std::uint8_t { idle, connecting, open };
   enum class close_reason : std::uint8_t {
     none,
-    silent,       ///< no heartbeats, or `disconnect` was called
+    silent,       ///< the peer's heartbeats have stopped, or `disconnect` was called
     misnamed,     ///< the peer's certificate lacks the expected name
     own_address,  ///< the address leads back to this process
   };
@@ -70,7 +70,7 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
   /// endpoint's failure.
   struct dial {
     cluster::dial_plan plan;
-    std::string reason{};              ///< for the log: the first failure
+    std::string reason{};              ///< the first failure, as text for the log
     std::optional<error> rejection{};  ///< set if either side has rejected the other's certificate
   };
 
@@ -117,7 +117,7 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
   Ice::ConnectionPtr connection_;
   std::shared_ptr<Muster::ClusterNodePrx> proxy_;
   std::string peer_name_;
-  std::size_t endpoint_{0};     // the index of the connection's endpoint
+  std::size_t endpoint_{0};     // which of the address's endpoints the connection uses
   bool is_own_address_{false};  // the connection leads back to this process
 };
 

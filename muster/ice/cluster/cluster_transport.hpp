@@ -37,7 +37,7 @@ class cluster_transport final : public net::counting_transport {
   [[nodiscard]] result<std::string> start(std::shared_ptr<cluster::transport_receiver> receiver) override;
   /// Use this instead of `start` for a transport that only sends. It reports its failures to `receiver`.
   void start_without_listening(std::shared_ptr<cluster::transport_receiver> receiver);
-  /// Returns immediately. The destructor waits for the connections to close.
+  /// Begins to close the connections, and returns immediately. The destructor waits until they are closed.
   void stop() override;
   [[nodiscard]] cluster::send_outcome send(const std::string& address, cluster::channel channel,
                                            const cluster::shared_frame& frame) override;

@@ -21,7 +21,7 @@ namespace {
 /// Upper estimates of the memory that Ice uses for a proxy and for each endpoint.
 constexpr std::size_t proxy_memory_bytes = 1024;
 constexpr std::size_t endpoint_memory_bytes = 512;
-/// The smallest endpoint: a type and an empty encapsulation.
+/// The encoded size of the smallest possible endpoint: a type and an empty encapsulation.
 constexpr std::size_t endpoint_bytes_min = 8;
 constexpr std::uint32_t encapsulation_bytes_min = 6;
 
@@ -39,8 +39,9 @@ struct too_many_instances final : std::exception {
   [[nodiscard]] const char* what() const noexcept override { return "too many instances"; }
 };
 
-/// Counts instances. Before Ice creates an instance or skips a slice, it asks this manager for a factory. The returned
-/// factory only counts and creates nothing, so Ice falls back to the factories that slice2cpp has generated.
+/// Counts the Slice class instances that Ice decodes. Before Ice creates an instance or skips a slice, it asks this
+/// manager for a factory. The returned factory only counts and creates nothing, so Ice falls back to the factories that
+/// slice2cpp has generated.
 class instance_counter final : public Ice::ValueFactoryManager {
  public:
   explicit instance_counter(reader& from) : from_{from} {}
@@ -146,7 +147,8 @@ void read_with_ice(reader& from, byte_view content, Read&& read) {
     }
     read(*stream);
   } catch (...) {
-    // Thrown by Ice, by `instance_counter`, by an instance's own code, or by an allocation.
+    // Fail the read on any exception: from Ice, from `instance_counter`, from an instance's own code or from an
+    // allocation.
     from.set_failed_by_exception();
   }
 }
@@ -200,8 +202,8 @@ void read_graph(reader& from, void* value, ice_read_function read) {
     }
   });
   if (from.failed() || !has_unknown_class) return;
-  // The unknown classes may come from a newer version of the program. So read again, and let Ice skip their slices.
-  // While Ice skips, `counter` cannot limit the recursion through instances without a type name. Check those first.
+  // Read the value again, now letting Ice skip unknown classes, which may come from a newer version of the program.
+  // First limit the number of instances without a type name, because Ice recurses through them unseen by `counter`.
   if (count_nameless_instances(content) > instances_max) return from.set_failed("a Slice value has too many instances");
   counter->restart();
   read_with_ice(from, content, read_all);

@@ -18,7 +18,7 @@ class message_streams final : public message::ice_streams {
   /// the first `make_stream` logs the error. Messages that contain proxies or Slice class instances then cannot be
   /// decoded.
   message_streams(const config::property_map& properties, std::shared_ptr<event_log> log);
-  /// Waits for the communicator's threads, so it must not run on one of them.
+  /// Destroys the communicator and waits for its threads, so it must not run on one of them.
   ~message_streams() override;
 
   [[nodiscard]] std::unique_ptr<Ice::InputStream> make_stream(byte_view content) const override;

@@ -51,7 +51,8 @@ class websocket_detour final : public cluster::transport {
 
  private:
   transport& transport_for(const std::string& address) const {
-    // Addresses are in canonical form, so a text search is enough.
+    // Use Muster's own transport unless the address has a WebSocket endpoint. Addresses are in canonical form, so a
+    // text search finds such an endpoint.
     if (!net::is_websocket(address) && address.find(":ws") == std::string::npos) return *own_;
     const std::lock_guard lock{mutex_};
     if (auto receiver = std::move(receiver_)) {
@@ -74,7 +75,8 @@ class websocket_detour final : public cluster::transport {
   const net::transport_options options_;
   event_log& log_;
   mutable std::mutex mutex_;
-  // Passed to `detour_` when that is created. It is null afterwards, so creation is attempted only once.
+  // The receiver to pass to Ice's transport (`detour_`) when that is created. It is null afterwards, so creation is
+  // attempted only once.
   mutable std::shared_ptr<cluster::transport_receiver> receiver_;
   mutable std::shared_ptr<cluster_transport> detour_;
 };

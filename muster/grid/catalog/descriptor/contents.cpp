@@ -56,7 +56,7 @@ class contents_builder {
     if (!adapter_owners_.emplace(group.id, "a replica group").second) {
       application_scope.refuse(fmt::format("duplicate replica group {}", quote_value(group.id)));
     }
-    // Charge the work budget for the objects' proxies, each of which contains the group's id.
+    // Count the objects' proxies against the application's size limit; each proxy contains the group's id.
     if (!application_scope.spend(group.objects.size() * group.id.size())) return;
     claim_objects({application_scope, "replica group", group.id}, group.objects, /*allocatables=*/{});
     out_.replica_groups.push_back(std::move(group));

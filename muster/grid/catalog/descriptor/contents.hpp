@@ -38,7 +38,7 @@ struct server_entry {
   /// `$$` are still in it; `resolved_descriptor` (plan.hpp) replaces them. Never null, and must not be changed.
   std::shared_ptr<IceGrid::ServerDescriptor> server;
   std::string application{};
-  std::string load_factor{};               ///< its node's load factor: a number, or empty for the default
+  std::string load_factor{};               ///< the load factor of the server's node; empty for the default
   std::string problem{};                   ///< the first problem that stops the server from running, or empty
   std::shared_ptr<const bytes> encoded{};  ///< `server` as bytes, for comparisons
   bool is_from_template{false};
@@ -52,11 +52,12 @@ struct adapter_entry {
   std::string id;
   std::string server;
   std::string node;
-  std::string replica_group;  ///< empty = none
+  std::string replica_group;  ///< empty if the adapter is in no replica group
   int priority{0};            ///< an ordered replica group returns lower numbers first
   std::vector<object_entry> objects;
-  std::vector<object_entry> allocatables;  ///< locate requests do not find them, but their ids must be unique too
-  bool is_from_template{false};            ///< its server or its service comes from a template
+  /// Objects that sessions can allocate. Locate requests do not find them, but their identities must be unique too.
+  std::vector<object_entry> allocatables;
+  bool is_from_template{false};  ///< the adapter's server or IceBox service comes from a template
 };
 
 /// The entries that an application adds to the registry, with templates and variables expanded

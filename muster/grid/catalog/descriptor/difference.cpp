@@ -55,7 +55,7 @@ difference difference_of(const contents& before, const contents& after) {
 
 namespace {
 
-/// The servers and IceBox services, each of which has a data directory.
+/// Returns the names of all servers and IceBox services, such as "server 'a'". Each of them has a data directory.
 std::set<std::string> owners_of_data(const contents& expanded) {
   std::set<std::string> out;
   for (const auto& entry : expanded.servers) {

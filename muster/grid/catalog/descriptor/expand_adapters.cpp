@@ -67,7 +67,7 @@ void warn_if_quotes_needed(const descriptor_scope& scope, std::string_view id) {
                                                 std::int32_t ice_version) {
   if (const auto options = properties[adapter + ".ProxyOptions"]; !options.empty()) return std::string{options};
   auto encoding = properties["Ice.Default.EncodingVersion"];
-  // Encoding 1.1 needs Ice 3.5 (30500). `ice_version` is 0 if the descriptor names no version.
+  // Default to encoding 1.1, but to 1.0 before Ice 3.5 (30500). `ice_version` is 0 if the descriptor names no version.
   if (encoding.empty()) encoding = ice_version != 0 && ice_version < 30500 ? "1.0" : "1.1";
   return fmt::format("-e {}", encoding);
 }

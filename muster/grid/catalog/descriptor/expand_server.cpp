@@ -16,7 +16,8 @@ namespace muster::descriptor {
 
 namespace {
 
-// Less than the 255 bytes allowed in a file name, because the node adds prefixes and suffixes, such as "config_".
+// The longest name of a server, service or dbenv. It is below the 255 bytes allowed in a file name, because the node
+// adds prefixes and suffixes, such as "config_".
 constexpr std::size_t directory_name_bytes_max = 230;
 
 /// Expands the name of a server, service or dbenv. The node uses such names for files and directories.
@@ -74,7 +75,7 @@ class server_expansion {
   server_expansion(descriptor_scope& scope, const IceGrid::ServerDescriptor& source) : scope_{scope}, source_{source} {}
 
   [[nodiscard]] expanded_server run(const std::string& id, const IceGrid::ServerInstanceDescriptor& instance) && {
-    // `spend` charges bytes to the expansion's work budget, and returns false if that is used up.
+    // Skip the server if it has no id, or if the expanded application has reached its size limit.
     if (id.empty() || !scope_.spend(sizeof(IceGrid::IceBoxDescriptor))) return {};
     scope_.set_place_name("server", id);
     scope_.visible_variables().define("server", id);
@@ -141,7 +142,7 @@ class server_expansion {
     scope.flatten(source.propertySet, out.propertySet.properties);
     const property_index properties{out.propertySet.properties};
     for (const auto& adapter : source.adapters) {
-      if (!scope.spend(0)) return;  // stop if the expansion's work budget is used up
+      if (!scope.spend(0)) return;  // stop if the expanded application has reached its size limit
       auto expanded = expand_adapter(scope, adapter, properties, ice_version_);
       if (!expanded.id.empty()) out.adapters.push_back(std::move(expanded));
     }
@@ -172,7 +173,7 @@ class server_expansion {
     const auto* body = instance.descriptor ? instance.descriptor.get() : bind_template(scope, instance);
     if (body == nullptr) return nullptr;
     auto out = std::make_shared<IceGrid::ServiceDescriptor>();
-    // Messages from `scope` contain "instance of <template>", so a service without a template uses `scope_` here.
+    // For a service without a template, use the server's scope, so that errors do not say "instance of <template>".
     out->name = expand_directory_name(instance.descriptor ? scope_ : scope, body->name, "service name");
     scope.set_place_name("service", out->name);
     scope.visible_variables().define("service", out->name);

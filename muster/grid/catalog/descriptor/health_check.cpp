@@ -93,7 +93,7 @@ void move_login_to_header(std::string& url, std::vector<std::string>& headers) {
   if (at == std::string_view::npos) return;
   const auto written = authority.substr(0, at);
   auto login = percent_decode(written);
-  if (!login) return;  // the URL stays malformed, and is refused later
+  if (!login) return;  // leave a URL with a bad percent escape unchanged; validation rejects it later
   if (written.find(':') == std::string_view::npos) *login += ':';
   const auto is_login = [](const std::string& header) { return in_lower_case(header).starts_with("authorization:"); };
   if (std::ranges::none_of(headers, is_login)) headers.push_back("Authorization: Basic " + to_base64(*login));

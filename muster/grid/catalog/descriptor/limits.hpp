@@ -26,7 +26,7 @@ class work_budget {
   [[nodiscard]] std::size_t left() const noexcept { return bytes_left_; }
 
  private:
-  static constexpr std::size_t overhead_bytes = 32;  // even an empty string takes time and memory
+  static constexpr std::size_t overhead_bytes = 32;  // added to each charge, because even an empty string has a cost
 
   std::size_t bytes_left_;
 };

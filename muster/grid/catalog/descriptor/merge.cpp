@@ -21,7 +21,7 @@ void merge_node(IceGrid::NodeDescriptor& node, const IceGrid::NodeUpdateDescript
   update_dictionary(node.propertySets, update.propertySets, update.removePropertySets);
 }
 
-/// `update` names a node that the application does not have yet. Fails if the update removes anything from that node,
+/// Checks an update that adds a new node to the application. Fails if the update removes anything from that node,
 /// because the node's name is then probably misspelt.
 result<void> check_update_of_new_node(std::string_view application, const IceGrid::NodeUpdateDescriptor& update) {
   const char* entry_kind = !update.removeServers.empty()        ? "servers"

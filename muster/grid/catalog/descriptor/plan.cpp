@@ -99,15 +99,16 @@ class configuration_writer {
       plan_.communicators.push_back({.service = instance.descriptor->name});
       write_communicator(*instance.descriptor, "Service");
     }
-    // An administrator can stop a single service, and the server must still count as active. So the node should ignore
-    // the services' adapters. That is safe if IceBox registers its `Ice::Process` object: the node waits for this
-    // registration, and IceBox registers only after all services have started.
+    // Keep the IceBox active when an administrator stops one of its services, by making the node ignore the services'
+    // adapters. Do that only if IceBox registers its `Ice::Process` object, because that registration then tells the
+    // node that all services have started.
     if (!has_admin_object() || !plan_.registers_process) return;
     for (auto i = first_service_adapter; i != plan_.adapters.size(); ++i) plan_.adapters[i].has_server_lifetime = false;
   }
 
  private:
-  /// Servers have an admin object since Ice 3.3. Before that, an object adapter registered `Ice::Process`.
+  /// Whether the server's Ice version, 3.3 or later, has an admin object. In older versions an object adapter registers
+  /// `Ice::Process` instead.
   [[nodiscard]] bool has_admin_object() const noexcept { return plan_.ice_version == 0 || plan_.ice_version >= 30300; }
 
   /// Appends a property, or a comment line if `name` begins with `#`.

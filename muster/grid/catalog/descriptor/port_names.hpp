@@ -20,7 +20,8 @@ using port_names = std::set<std::string>;
 [[nodiscard]] result<void> check_port_names(const port_names& names);
 /// Returns the NAME of each placeholder `{port.NAME}` in the text.
 [[nodiscard]] port_names port_names_in(std::string_view text);
-/// Replaces each `{port.NAME}` with its number. Like `with_port`, it skips a placeholder that follows a `$`.
+/// Replaces each `{port.NAME}` with that port's number. `${port.NAME}` is left unchanged, because it is meant for a
+/// shell.
 [[nodiscard]] std::string with_named_ports(std::string text, const named_ports& ports);
 /// The name of a port's environment variable, such as `PORT_ADMIN_API` for `admin-api`.
 [[nodiscard]] std::string port_variable(std::string_view name);

@@ -67,7 +67,8 @@ result<std::optional<health_check>> read_server_check(const property_source& val
       target = fmt::format("tcp:{}", traits.has_chosen_port ? "{port}" : port);
     }
   }
-  // No port is chosen before the first start. Port 1 stands in for it, which is enough to validate the check.
+  // Put the chosen port into the check's target. Before the first start there is none, so use port 1, which is enough
+  // to validate the check.
   if (traits.has_chosen_port) target = with_port(target, std::max<std::uint16_t>(chosen_port, 1));
   for (const auto& name : traits.more_ports) more_ports.try_emplace(name, 1);
   target = with_named_ports(std::move(target), more_ports);

@@ -22,9 +22,9 @@ inline constexpr const char* environment_file_property = "Muster.EnvironmentFile
 
 /// How a server's program is run, according to the server's properties (docs/reference/programs.md).
 struct program_traits {
-  bool uses_ice{true};          ///< false with `Muster.Ice=0`
-  bool has_chosen_port{false};  ///< `Muster.Service.Port=auto`
-  bool wakes_by_name{false};    ///< `Muster.Service.OnDemand=1`
+  bool uses_ice{true};          ///< false if the server sets `Muster.Ice=0`
+  bool has_chosen_port{false};  ///< the node chooses the port (`Muster.Service.Port=auto`)
+  bool wakes_by_name{false};    ///< a caller of the service can start the server (`Muster.Service.OnDemand=1`)
   port_names more_ports{};
 
   friend bool operator==(const program_traits&, const program_traits&) = default;
@@ -35,15 +35,16 @@ struct program_traits {
 [[nodiscard]] program_traits read_program_traits(const property_source& value_of);
 [[nodiscard]] result<void> check_program_traits(const property_source& value_of);
 /// Parses `Muster.StopSignal` into a name such as "SIGTERM", which is also the default. The node sends this signal to
-/// stop a server that has no process object.
+/// stop a server that has not registered an `Ice::Process` object.
 [[nodiscard]] result<std::string> read_stop_signal(std::string_view text);
 [[nodiscard]] bool has_environment_file(const server_entry& server);
 [[nodiscard]] bool has_named_ports(const server_entry& server);
 /// Returns a function that looks up the server's properties in `plan`. The plan must outlive that function.
 [[nodiscard]] property_source properties_of(const server_plan& plan);
 
-/// Like `read_health_check`, but fills in the ports that the node has chosen. A program without Ice that starts on
-/// demand gets a TCP check of its port by default, because callers wait until its check passes.
+/// Reads a server's health check from its properties, and fills in the ports that the node has chosen. A program
+/// without Ice that starts on demand gets a TCP check of its port by default, because callers wait until its check
+/// passes.
 [[nodiscard]] result<std::optional<health_check>> read_server_check(const property_source& value_of,
                                                                     std::uint16_t chosen_port,
                                                                     named_ports more_ports = {});

@@ -9,7 +9,7 @@ namespace muster::descriptor {
 
 namespace {
 
-constexpr std::size_t problem_cost_bytes = 512;  // what each problem deducts from the work budget
+constexpr std::size_t problem_cost_bytes = 512;  // how much each problem counts against the application's size limit
 
 /// Whether `value` has no variables and is within the size limit, so that substitution can be skipped. This is the
 /// common case.
@@ -55,8 +55,8 @@ void descriptor_scope::define_variables(const IceGrid::StringStringDict& definit
     }
   }
   const auto checked = variables_.check_nesting(state_.budget);
-  // `check_nesting` may use up the budget without failing. `spend(0)` detects that case, reports that the application
-  // is too large, and returns false.
+  // Check the application's size limit first, because `check_nesting` may exceed it without failing. In that case
+  // `spend(0)` reports that the application is too large, and returns false.
   if (spend(0) && !checked) refuse(checked.error().message);
 }
 

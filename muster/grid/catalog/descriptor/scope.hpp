@@ -19,7 +19,7 @@ struct expansion_state {
   std::vector<std::string> problems{};
   std::vector<std::string> warnings{};
   std::string first_problem{};  ///< the first problem that affects the server being expanded
-  bool is_over_budget{false};   ///< the budget is spent, and this has been reported as a problem
+  bool is_over_budget{false};   ///< the size limit is exceeded, and this has been reported as a problem
 };
 
 /// A place in an application (the application itself, a node, a server, an adapter and so on), with the variables and
@@ -58,9 +58,11 @@ class descriptor_scope {
   /// Substitutes variables like `text`, and also records a problem if the result is empty.
   [[nodiscard]] std::string required(std::string_view value, std::string_view attribute,
                                      variables::use usage = variables::use::text) const;
-  /// Returns the integer in canonical form ("7" for "007"), or an empty string if the value is empty or invalid.
+  /// Substitutes the variables in `value`, and returns the resulting integer in canonical form ("7" for "007"), or an
+  /// empty string if the value is empty or invalid.
   [[nodiscard]] std::string integer(std::string_view value, std::string_view attribute) const;
-  /// Like `text`, but a description that contains no variables may be longer than `text_bytes_max`.
+  /// Substitutes the variables in a description. Unlike other values, a description without variables may be longer
+  /// than `text_bytes_max`.
   [[nodiscard]] std::string description(std::string_view value) const;
   [[nodiscard]] std::vector<std::string> texts(const std::vector<std::string>& values,
                                                std::string_view attribute) const;

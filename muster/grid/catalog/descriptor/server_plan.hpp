@@ -78,13 +78,13 @@ struct server_plan {
   activation_mode activation{activation_mode::manual};
   std::int32_t activation_timeout_s{0};            ///< 0 means the node's IceGrid.Node.WaitTime
   std::int32_t deactivation_timeout_s{0};          ///< 0 means the node's IceGrid.Node.WaitTime
-  std::int32_t ice_version{0};                     ///< 30603 for 3.6.3; 0: the node's version
+  std::int32_t ice_version{0};                     ///< 30603 for Ice 3.6.3; 0 means the node's Ice version
   bool registers_process{true};                    ///< the node waits for the server to register its `Ice::Process`
   std::vector<adapter_plan> adapters{};            ///< the adapters of the server and its services
   std::vector<communicator_plan> communicators{};  ///< the server first, then its services
   std::vector<database_plan> databases{};
   std::vector<std::string> logs{};
-  std::uint64_t allocation{0};  ///< `server_owner::allocation` if `activation` is `session`, otherwise 0
+  std::uint64_t allocation{0};  ///< identifies the session's allocation of the server; 0 without session activation
 
   friend bool operator==(const server_plan&, const server_plan&) = default;
 };

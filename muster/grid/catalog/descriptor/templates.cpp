@@ -36,7 +36,7 @@ void check_definitions(const descriptor_scope& application, std::string_view kin
                                                   const IceGrid::StringStringDict& arguments) {
   variables::values parameters;
   for (const auto& name : definition.parameters) {
-    // `spend` counts these bytes against the size limit of the expanded application, and fails beyond that limit.
+    // Stop if the expanded application has reached its size limit.
     if (!scope.spend(name.size())) break;
     const descriptor_scope parameter_scope{scope, "parameter", name};
     if (is_predefined(name)) parameter_scope.refuse("reserved variable name");

@@ -41,7 +41,7 @@ std::optional<std::int32_t> parse_ice_version(std::string_view text) noexcept {
     if (part < 0 || part > 99) break;
     number += part * weight;
     if (dot == std::string_view::npos) {
-      if (weight == 10'000 || number < 10'000) break;  // no minor version, or the major version is 0
+      if (weight == 10'000 || number < 10'000) break;  // reject a missing minor version, and major version 0
       return number;
     }
     text.remove_prefix(dot + 1);

@@ -24,7 +24,7 @@ constexpr auto other_predefined_variables =
 
 /// Literal text, and the variable reference (`${name}`) that follows it, if any.
 struct text_piece {
-  std::string_view literal{};  // with its escapes removed
+  std::string_view literal{};  // the text before the reference, with its escapes removed
   std::optional<std::string_view> reference{};
   std::size_t dollars{0};  // the number of `$` directly before the `{`: 1 for `${a}`, 2 for the escape `$${`
   bool is_unclosed{false};
@@ -86,7 +86,8 @@ class variables::substitution {
       // Reject an id with three or more `$` before `{`. Earlier Muster versions expand that differently, so replicas of
       // different versions would disagree on such an id.
       if (usage_ == use::id && piece.dollars > 2) return fail(errc::invalid_argument, "an id may not contain `$$${{'");
-      // If `out_` ends in `$` and this piece begins with `{`, the second pass would mistake them for a reference.
+      // Escape any `$` at the end of `out_` if `{` follows. Otherwise `substitute_deferred` would mistake them for the
+      // start of a variable reference.
       if (piece.literal.starts_with('{')) escape_trailing_dollars();
       out_ += piece.literal;
       if (!piece.reference) continue;
@@ -154,7 +155,7 @@ class variables::nesting_check {
     if (auto entered = enter_variable(path_, name); !entered) return fail(entered.error());
     budget_.spend(value->size());
     std::size_t child_depth = 0;
-    // `spend` adds a fixed overhead to its argument, so `spend(0)` charges that overhead for each piece.
+    // Stop when the work budget is used up. Each `spend(0)` charges a small fixed cost for one piece.
     for (std::string_view rest = *value; !rest.empty() && budget_.spend(0);) {
       const auto piece = take_piece(rest);
       if (!piece.reference) continue;

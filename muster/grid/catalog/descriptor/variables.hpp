@@ -33,7 +33,8 @@ class variables {
   /// Sets the parameters of a template. They replace the parameters of an enclosing template. A parameter hides a
   /// variable of the same name, except inside the value of another variable.
   void set_parameters(values parameters);
-  /// Leaves `${session.id}` to the second pass. Without this call, that variable is undefined.
+  /// Allows `${session.id}` in this scope, and leaves it in the text for `substitute_deferred`. Without this call, that
+  /// variable is undefined.
   void defer_session_id() { define("session.id", ""); }
 
   /// Replaces each `${name}` with its value, recursively. The result still contains escapes, and the references that

@@ -20,7 +20,7 @@ result<void> add_applications(std::vector<IceGrid::ApplicationInfo> applications
     return true;
   });
   const auto report_if_invalid = [&](const IceGrid::ApplicationInfo& info) {
-    // `owned` holds the entries that are in effect. Its `problems` include ids that another application has taken.
+    // Use the problems of `owned`, because they also include ids that another application has taken.
     const auto& problems = out.state.find_application(info.descriptor.name)->owned->problems;
     if (problems.empty()) return false;
     out.skipped.push_back(fmt::format("application '{}': {}", info.descriptor.name, problems.front()));
@@ -84,7 +84,8 @@ void export_table(catalog::table table, const catalog::state& state, const proxy
       break;
     case catalog::table::tokens: out.tokens = list_of(state.tokens()); break;
     case catalog::table::versions:  // Earlier versions are not exported, so that every release can import the file.
-    // Withdrawals are not exported, because the master checks the adapters again after an import.
+    // The records of adapters that failed their health check are not exported, because the master checks the adapters
+    // again after an import.
     case catalog::table::withdrawals:
     // Rollouts are not exported, because they describe running processes, which an import does not restore. `muster db
     // export` warns about an unfinished rollout.

@@ -91,7 +91,7 @@ void admin_access::close() {
     for (const auto& id : std::exchange(iterators_, {})) adapter_->remove(id);
     if (callback_router_) host_->server_adapter()->removeDefaultServant(callback_category_);
   } catch (const Ice::LocalException&) {
-    // The object adapters are shutting down, and will drop the servants anyway.
+    // Ignore the exception: the object adapters are shutting down, and will drop the servants anyway.
   }
 }
 

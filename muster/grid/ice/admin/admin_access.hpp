@@ -18,8 +18,9 @@ class admin_access : public std::enable_shared_from_this<admin_access> {
  public:
   using file_reply = std::function<void(const std::shared_ptr<IceGrid::FileIteratorPrx>&)>;
 
-  /// `category` is the identity category of the file iterators. No other session uses it, so a Glacier2 filter can
-  /// allow the whole category. `on_request` is called for each request to an iterator.
+  /// Grants access to `session`. The session's file iterators get the identity category `category`. No other session
+  /// uses that category, so a Glacier2 filter can allow all of it. `on_request` is called for each request to an
+  /// iterator.
   admin_access(std::shared_ptr<session_host> host, const registry::requester& session,
                const session_host::open_request& request, std::string category,
                owned_object::request_callback on_request);

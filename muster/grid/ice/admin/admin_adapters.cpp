@@ -11,11 +11,13 @@
 namespace muster::ice {
 namespace {
 
-// Runs on the background thread, because a replica group may have very many members.
+// Replies to `getAdapterInfo` with `entries`. Runs on the background thread, because a replica group may have very many
+// members.
 void answer_adapters(const session_host& host, const std::vector<locator::adapter_entry>& entries,
                      const std::function<void(const IceGrid::AdapterInfoSeq&)>& response) {
   std::size_t reply_bytes = 0;
-  for (const auto& entry : entries) {  // `id` and `replica_group` each have a size prefix of at most 5 bytes.
+  // Estimate the reply's size. The 10 bytes cover the size prefixes of `id` and `replica_group`.
+  for (const auto& entry : entries) {
     reply_bytes += entry.id.size() + entry.proxy.size() + entry.replica_group.size() + 10;
   }
   log_if_large_reply(host.communicator(), "getAdapterInfo", reply_bytes);

@@ -20,11 +20,11 @@ namespace {
 
 constexpr int login_timeout_ms = 10'000;
 constexpr int admin_request_timeout_ms = 30'000;
-// A registry may stop servers before it answers a request to change an application.
+// The timeout for changing an application. It is long because the registry may stop servers before it answers.
 constexpr int deployment_timeout_ms = 300'000;
 constexpr int logout_timeout_ms = 2'000;
 
-/// The error for the exception that is being handled.
+/// Converts the exception of a failed administrative call to an error. Call this in a `catch` block.
 error admin_call_error() {
   try {
     throw;
@@ -89,7 +89,8 @@ class registry_finder {
   }
   [[nodiscard]] const IceGrid::LocatorPrx& locator() const { return *locator_; }
 
-  /// Returns null if the locator does not know the replica. An empty name means the master.
+  /// Returns the `Registry` object of `replica`, or null if the locator does not know that replica. An empty name means
+  /// the master.
   [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> find(const std::string& replica, bool fails_fast = false) const {
     const std::string name = replica.empty() ? "Registry" : "Registry-" + replica;
     try {
@@ -104,7 +105,8 @@ class registry_finder {
     try {
       if (auto master = find(/*replica=*/"", /*fails_fast=*/true)) return master;
     } catch (const Ice::LocalException&) {
-      // The master or the locator is unreachable. If it is the locator, `getLocalRegistry` below throws too.
+      // The master or the locator is unreachable, so fall back to another replica. That throws too if the locator is
+      // down.
     }
     return replica.empty() ? reach_registry(locator_->getLocalRegistry(), /*fails_fast=*/false) : find(replica);
   }
@@ -129,7 +131,7 @@ class registry_finder {
   [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> reach_registry(const std::shared_ptr<Ice::ObjectPrx>& published,
                                                                bool fails_fast) const {
     if (!published) return nullptr;
-    // A password should not travel in the clear if the registry has a secure endpoint.
+    // Prefer a secure endpoint, so that the password is not sent in clear text.
     auto registry = reach({.proxy = published->ice_preferSecure(true),
                            .timeout = login_timeout,
                            .question = ask_for_client_endpoints,
@@ -194,7 +196,7 @@ result<admin_client> admin_client::log_in(const Ice::CommunicatorPtr& communicat
     if (!checked) return fail(checked.error());
     admin_client client{create_admin_session(*checked, *communicator->getProperties())};
     client.admin_ = client.session_->getAdmin()->ice_invocationTimeout(admin_request_timeout_ms);
-    // A registry serves the objects of a session only on the session's connection.
+    // Bind the proxy to the session's connection, because a registry serves a session's objects only there.
     if (const auto connection = client.session_->ice_getCachedConnection()) {
       client.admin_ = client.admin_->ice_fixed(connection);
     }
@@ -220,7 +222,7 @@ admin_client::~admin_client() {
   try {
     if (session_) session_->ice_invocationTimeout(logout_timeout_ms)->destroy();
   } catch (const Ice::Exception&) {
-    // No harm: the session also ends when its connection closes.
+    // Ignore a failed logout, because the session also ends when its connection closes.
   }
 }
 
@@ -240,7 +242,7 @@ result<std::vector<IceGrid::ApplicationInfo>> admin_client::applications() const
     auto info = application(name);
     if (info) {
       infos.push_back(*std::move(info));
-    } else if (info.error().code != errc::not_found) {  // another administrator may just have removed it
+    } else if (info.error().code != errc::not_found) {  // skip an application that has just been removed
       return fail(info.error());
     }
   }

@@ -28,19 +28,21 @@ class admin_client {
   };
   /// Whether the replica runs in another process, or in the client's own communicator (`collocated`).
   enum class location { remote, collocated };
-  /// Whether a change restarts servers. With Muster's registry, a change fails unless each connected node confirms that
-  /// the application's servers match the descriptor.
+  /// Whether a change to an application may restart its servers. Whatever the value, Muster's registry fails the change
+  /// unless each connected node confirms that the application's servers match the descriptor.
   enum class restarts {
-    allowed,  ///< also restarts a server whose properties were changed while it was running
+    allowed,  ///< restarts servers as needed, including those whose properties were changed while they were running
     avoided,  ///< applies changed properties to a running server, but IceGrid's registry still restarts the server
     refused,
   };
-  /// Whether a sync may end a rollout of the application that is in progress.
+  /// Whether `sync`, which replaces an application's descriptor, may end that application's unfinished rollout.
   enum class running_rollout { spared, ended };
 
-  /// If set, a change waits for its servers, and this text is sent as `request_context::wait`. A call that waits for
-  /// servers or continues a rollout has no timeout. To detect a dead registry meanwhile, poll with `call` from another
-  /// thread: if `call` gets no answer, it ends the session and all pending calls.
+  /// Whether a change to an application waits for the application's servers: it does if the value is set. The string is
+  /// the delay of a rolling update, and is empty for other updates.
+  ///
+  /// A call that waits for servers or continues a rollout has no timeout. To detect a dead registry meanwhile, poll it
+  /// with `admin_client::call` from another thread. An unanswered poll ends the session and all pending calls.
   using waiting = std::optional<std::string>;
 
   /// Logs in through the communicator's default locator. The communicator's properties `IceGridAdmin.Username`,
@@ -54,7 +56,7 @@ class admin_client {
   admin_client& operator=(admin_client&&) = delete;
   ~admin_client();
 
-  /// The proxy, for operations that have no function here. Calls through it throw exceptions.
+  /// The session's `Admin` proxy, for operations that this class does not wrap. Calls through it throw exceptions.
   [[nodiscard]] const std::shared_ptr<IceGrid::AdminPrx>& proxy() const { return admin_; }
 
   [[nodiscard]] result<std::vector<std::string>> application_names() const;

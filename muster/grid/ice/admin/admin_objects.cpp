@@ -18,11 +18,12 @@ IceGrid::ObjectInfo to_info(const Ice::CommunicatorPtr& communicator, const loca
   return {proxy ? *proxy : nullptr, std::string{entry.type}};
 }
 
-// Runs on the background thread, because converting a long list takes a while.
+// Replies to `operation` with the objects in `entries`. Runs on the background thread, because converting a long list
+// takes a while.
 void answer_objects(const session_host& host, const std::vector<locator::object_entry>& entries,
                     std::string_view operation, const std::function<void(const IceGrid::ObjectInfoSeq&)>& response) {
   std::size_t reply_bytes = 0;
-  // The type's size prefix takes at most 5 bytes.
+  // Estimate the reply's size. The 5 bytes cover the size prefix of `type`.
   for (const auto& entry : entries) reply_bytes += entry.proxy.size() + entry.type.size() + 5;
   log_if_large_reply(host.communicator(), operation, reply_bytes);
   IceGrid::ObjectInfoSeq infos;

@@ -86,7 +86,7 @@ std::pair<std::shared_ptr<admin_router::caller>, registry::requester> admin_rout
     const auto key = is_glacier2 ? owner_key{nullptr, peer_certificate(current.con)} : owner_key{current.con, ""};
     const std::lock_guard lock{mutex_};
     if (const auto found = callers_.find(key); found != callers_.end()) {
-      // A client or Glacier2 router may have several sessions, and a request does not say to which one it belongs.
+      // Name the session only if the caller has just one, because a request does not say to which session it belongs.
       const auto& sessions = found->second->sessions;
       if (sessions.size() == 1) return {found->second, sessions.begin()->second};
       return {found->second, registry::requester{.address = remote_address(current.con)}};

@@ -42,7 +42,7 @@ class admin_router final : public Ice::BlobjectArrayAsync {
   /// could use up the total and lock out the other clients.
   class waiting_calls {
    public:
-    /// Throws `Ice::UnknownException` if a limit is reached.
+    /// Counts a new call to `target`. Throws `Ice::UnknownException` if the caller has too many unanswered calls.
     void add(const Ice::Identity& target);
     void remove(const Ice::Identity& target);
 

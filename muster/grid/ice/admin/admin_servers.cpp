@@ -42,7 +42,7 @@ void admin_servant::getServerAdminCategoryAsync(reply<std::string> response, exc
 
 void admin_servant::getServerAdminAsync(std::string id, proxy_reply response, exception_callback exception,
                                         const Ice::Current&) const {
-  // As in IceGrid, the server's node must be reachable.
+  // Ask for the server's status first, so that the call fails if the server's node is unreachable, as in IceGrid.
   const auto reply_if_reachable = [&](const std::shared_ptr<Ice::ObjectPrx>& proxy) {
     administration().server_status(id, reply_callback([response, proxy] { response(proxy); }, exception));
   };

@@ -68,7 +68,7 @@ std::shared_ptr<session_host> add_administration(const servant_context& adapters
   auto host = std::make_shared<session_host>(adapters, std::move(administration));
   const auto& settings = adapters.settings;
   const auto& instance = settings.instance_name;
-  // Objects whose name has this suffix exist on both masters and slaves.
+  // The suffix for the names of objects that every replica serves, master or slave, such as `Registry-<replica>`.
   const auto suffix = "-" + settings.replica_name;
   const auto add_for_master = [&](const Ice::ObjectAdapterPtr& adapter, master_objects::servants by_name) {
     adapter->addServantLocator(std::make_shared<master_objects>(host, std::move(by_name)), /*category=*/"");

@@ -13,7 +13,7 @@ void send_heartbeat(const Ice::ConnectionPtr& connection) {
   try {
     connection->heartbeatAsync([](const std::exception_ptr&) {});
   } catch (const Ice::CommunicatorDestroyedException&) {
-    // No heartbeat is needed, because the destroyed communicator closes the connection.
+    // Ignore the failed heartbeat: the communicator has been destroyed, which closes the connection.
   }
 }
 
@@ -21,7 +21,7 @@ void send_heartbeat(const Ice::ConnectionPtr& connection) {
 
 void connection_watch::add_client(const Ice::ConnectionPtr& connection, session::session_id id) {
   if (!add(connection, id, [&sessions = sessions_, id] { sessions.destroy(id, [](const result<void>&) {}); })) return;
-  // This is the connection's first session.
+  // Only the connection's first session gets here, so the connection is set up once.
   answer_heartbeats(connection);
   if (timeout_ == duration::zero()) return;
   // Ice would close an idle connection before the session times out. By default Ice would also send heartbeats on a

@@ -152,7 +152,8 @@ result<server_states> read_server_states(const admin_client& client) {
       if (!admin.isServerEnabled(id)) disabled.insert(id);
     });
     if (!disabled.empty()) ask_each(ask_state);
-    // This empty pass marks as unknown the servers that were read before their node was added to `doubted_nodes`.
+    // Make one more pass that asks nothing. It marks a server as unknown if its node was added to `doubted_nodes` only
+    // after the server had been read.
     ask_each([](const std::string&) {});
     std::erase_if(disabled, [&](const std::string& id) { return unknown.contains(id); });
     server_states out;
@@ -193,7 +194,8 @@ result<transfer::registry_data> read_icegriddb_file(const Ice::CommunicatorPtr& 
   } catch (const Ice::Exception&) {
     return fail(errc::corrupt, "this icegriddb file is corrupt or truncated: {}", to_text(std::current_exception()));
   } catch (const std::bad_alloc&) {
-    // Ice checks a list's size against the remaining bytes, but a huge size passes that check by integer overflow.
+    // Treat a failed allocation as corruption. Ice checks a list's size against the remaining bytes, but a huge size
+    // passes that check by integer overflow.
     return fail(errc::corrupt, "this icegriddb file is corrupt: one of its lists does not fit into memory");
   }
 }

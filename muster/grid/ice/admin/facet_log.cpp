@@ -30,7 +30,7 @@ void facet_log::write(const event& entry) {
       default: logger_->trace(std::string{entry.name}, line);
     }
   } catch (const std::exception&) {
-    // Ice could not start the thread that sends to remote loggers. The event is already in `log_`.
+    // Ice could not start the thread that sends to remote loggers. Ignore that, because `log_` already has the event.
   }
   is_echo = false;
 }

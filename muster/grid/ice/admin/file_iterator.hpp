@@ -29,7 +29,7 @@ class file_iterator final : public IceGrid::FileIterator, public std::enable_sha
   const registry::process_name process_;
   const std::function<void()> on_destroy_;
   std::atomic<bool> is_reading_{false};
-  node_protocol::file_read next_read_;  ///< only the read in progress uses it
+  node_protocol::file_read next_read_;  ///< the file and offset to read next; guarded by `is_reading_`
 };
 
 }  // namespace muster::ice

@@ -23,7 +23,8 @@ class filter_updates : public std::enable_shared_from_this<filter_updates> {
 
   struct ports {
     executor& strand;
-    std::shared_ptr<Glacier2::SessionControlPrx> control;  ///< its timeout and its locator apply to all calls
+    /// The router's control object for the session. All calls to the router use this proxy's timeout and locator.
+    std::shared_ptr<Glacier2::SessionControlPrx> control;
     std::function<session::filter_entries()> allocated_entries;
     /// Called once, at the first failure. The filters' content is then unknown, so all later updates fail.
     std::function<void(const error&)> on_failed;
@@ -46,10 +47,10 @@ class filter_updates : public std::enable_shared_from_this<filter_updates> {
   const ports ports_;
   session::router_filter filter_;
   std::map<session::filter_kind, std::shared_ptr<Ice::ObjectPrx>> sets_;  ///< proxies for the router's filter sets
-  std::vector<session::filter_call> calls_;  ///< this round's unfinished calls; the first is in progress
+  std::vector<session::filter_call> calls_;  ///< the unfinished router calls of this update; the first is in progress
   std::vector<update_done> this_round_callbacks_;
   std::vector<update_done> next_round_callbacks_;
-  bool is_outdated_{false};  ///< `update` was called after this round began
+  bool is_outdated_{false};  ///< `update` was called during the current update, so another must follow
   result<void> status_;
 };
 

@@ -110,7 +110,7 @@ class change_applier {
         }
       }
     } catch (const IceGrid::AdapterNotExistException&) {
-      // There is no adapter to replace.
+      // The adapter is not registered, so there is no previous proxy to return.
     }
     return {};
   }

@@ -4,15 +4,17 @@
 /// for. IceGrid and release 0.1.0 ignore them.
 namespace muster::ice::request_context {
 
-/// Set when adding or syncing an application, to turn on `registry::update_policy::is_reviewed`. The value says whether
-/// a server gets changed properties while it runs (`live`) or is restarted (`restart`).
+/// Set when adding or syncing an application. The change then fails unless each connected node confirms that its
+/// servers match the descriptor. The value says whether a server gets changed properties while it runs (`live`) or is
+/// restarted (`restart`).
 inline constexpr const char* update = "Muster.Update";
 inline constexpr const char* live = "live";
 inline constexpr const char* restart = "restart";
 /// Used together with `update`, to make the call wait for the application's servers. The value is the delay of a
 /// rolling update, and is empty for other updates.
 inline constexpr const char* wait = "Muster.Wait";
-/// Used together with `wait` in a rolling update. The value is `update_policy::rollout_id`.
+/// Used together with `wait` in a rolling update. The value is an id by which the caller can find its rollout after a
+/// failover.
 inline constexpr const char* rollout = "Muster.Rollout";
 /// Used together with `update`, to let a sync end a running rollout. Release 0.2.0 ignores this key, and lets every
 /// sync end a rollout.

@@ -29,7 +29,7 @@ void destroy_router_session(const std::shared_ptr<Glacier2::SessionControlPrx>& 
   try {
     if (control) control->destroyAsync([] {}, [](const std::exception_ptr&) {});
   } catch (const Ice::CommunicatorDestroyedException&) {
-    // This replica is shutting down. The router will find out when its next request fails.
+    // Ignore the exception: this replica is shutting down, which the router will notice when its next request fails.
   }
 }
 
@@ -62,7 +62,7 @@ void routed_session::record_request(const Ice::ConnectionPtr& connection) {
       self->strand().post([self, connection] { self->handle_closed(connection); });
     });
   } catch (const Ice::CommunicatorDestroyedException&) {
-    // This replica is shutting down, which ends the session anyway.
+    // Ignore the exception: this replica is shutting down, which ends the session anyway.
   }
 }
 

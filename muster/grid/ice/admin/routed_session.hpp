@@ -40,7 +40,8 @@ class routed_session : public std::enable_shared_from_this<routed_session> {
   void record_request(const Ice::ConnectionPtr& connection);
   /// Only posts `record_request` to the strand, so any thread may call it.
   void handle_request(const Ice::ConnectionPtr& connection);
-  /// Called after each `check_interval` without a request.
+  /// Pings the Glacier2 router or, if there is no `SessionControl` to ping, ends the session once `give_up_at_` has
+  /// passed. Called after each `check_interval` without a request.
   void handle_session_timeout();
   void handle_ended();
 
@@ -54,7 +55,7 @@ class routed_session : public std::enable_shared_from_this<routed_session> {
  private:
   void handle_closed(const Ice::ConnectionPtr& connection);
   void ping();
-  /// `failure` is empty if the ping has succeeded.
+  /// Retries a failed ping of the router once, and then ends the session. `failure` is empty if the ping succeeded.
   void handle_ping_outcome(const std::string& failure);
   void give_up(event warning, const std::string& reason);
   [[nodiscard]] executor& strand() const noexcept { return ports_.service.sessions().strand(); }

@@ -61,7 +61,7 @@ class session_host : public std::enable_shared_from_this<session_host> {
   /// Resolves indirect proxies that this process calls.
   [[nodiscard]] const std::shared_ptr<Ice::LocatorPrx>& locator() const noexcept { return locator_; }
   [[nodiscard]] event_log& log() const noexcept { return log_; }
-  /// `settings().sessions.session_timeout`, or zero if there is none.
+  /// The configured timeout for idle sessions, or zero if there is none.
   [[nodiscard]] duration session_timeout() const;
   /// Adds the facet `api_facet`, served by `handler`, to each administrative session. Call this before the object
   /// adapters take requests.

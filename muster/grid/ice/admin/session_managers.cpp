@@ -20,7 +20,7 @@ constexpr duration default_check_interval = std::chrono::seconds{30};
 
 session_owner router_as_owner(const Ice::Current& current) {
   auto address_text = remote_address(current.con);
-  // A router with Glacier2.AddConnectionContext passes on its client's address.
+  // Include the client's address, which the router passes on if it has `Glacier2.AddConnectionContext` set.
   const auto host = current.ctx.find("_con.remoteAddress");
   const auto port = current.ctx.find("_con.remotePort");
   if (host != current.ctx.end() && port != current.ctx.end()) {

@@ -201,7 +201,7 @@ result<Glacier2::SSLInfo> ssl_info_of(const Ice::ConnectionPtr& connection) {
     Ice::ConnectionInfoPtr info = connection->getInfo();
     Glacier2::SSLInfo out;
     bool is_secure = false;
-    // A connection has layers, for example ws over ssl over tcp.
+    // Collect the details from each layer of the connection, for example WebSocket over TLS over TCP.
     for (; info; info = info->underlying) {
       if (const auto ip = std::dynamic_pointer_cast<Ice::IPConnectionInfo>(info)) {
         out.remoteHost = ip->remoteAddress;
@@ -231,7 +231,7 @@ std::string subject_of(const Ice::ConnectionPtr& connection) {
       if (tls && !tls->certs.empty()) return static_cast<std::string>(tls->certs.front()->getSubjectDN());
     }
   } catch (const Ice::Exception&) {
-    // The connection is closed. No reply can reach the peer, so an empty subject does no harm.
+    // The connection is closed, so return an empty subject. That does no harm, because no reply can reach the peer.
   }
   return {};
 }

@@ -123,13 +123,13 @@ void set_daemon_properties(const config::locator_settings& locator, property_set
 
   setter.set_entry_point("Ice.Plugin.IceLocatorDiscovery", "IceLocatorDiscovery:createIceLocatorDiscovery");
   if (locator.uses_discovery_plugin) {
-    // The plug-in does not use `peer_connector`, so it tries addresses one by one. Keep their order, because a host's
-    // real address usually precedes those of its bridge interfaces.
+    // The discovery plug-in does not use `peer_connector`, so it tries addresses one by one. Keep their order, because
+    // a host's real address usually precedes those of its bridge interfaces.
     setter.set_default("Ice.Default.EndpointSelection", "Ordered");
     setter.set_default("Ice.Override.ConnectTimeout", "4000");
   }
   if (locator.uses_discovery_plugin && !locator.discovery_instance.empty()) {
-    // Without an instance name the plug-in uses the first grid that answers.
+    // Give the discovery plug-in the instance name. Otherwise it would use the first grid that answers.
     setter.set_default("IceLocatorDiscovery.InstanceName", locator.discovery_instance);
   }
 }
@@ -150,7 +150,7 @@ config::property_map with_node_defaults(const config::node_settings& settings, c
 result<Ice::CommunicatorPtr> initialize(const config::property_map& configured, const config::property_map& completed,
                                         event_log& log) {
   try {
-    // The TLS plug-in is linked into the program, and loaded only if a property names it.
+    // Register the TLS plug-in, which is linked into the program. Ice loads it only if a property names it.
     Ice::registerIceSSL(/*loadOnInitialize=*/false);
     Ice::InitializationData init_data;
     init_data.properties = to_ice_properties(completed);

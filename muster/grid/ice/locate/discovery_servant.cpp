@@ -44,7 +44,7 @@ void discovery_servant::find_locator(std::string_view instance, const catalog::e
             [](const std::exception_ptr&) {});
     trace(1, "discovery_answered", instance);
   } catch (const Ice::LocalException&) {
-    // Ice cannot send to the client's address. To the client, this looks like a lost datagram.
+    // Ice cannot send to the client's address. Only trace that: to the client, it looks like a lost datagram.
     trace(1, "discovery_answer_failed", instance);
   }
 }

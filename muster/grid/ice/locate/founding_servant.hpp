@@ -20,7 +20,8 @@ inline constexpr std::string_view empty_replica_marker = "no data yet";
 /// internal endpoints, so that they can learn that it is empty. It rejects all other requests, because it has no data.
 class founding_servant final : public Ice::Locator {
  public:
-  /// `replica` is `<instance>/MusterReplica`, which the `internal` adapter serves.
+  /// `replica` is the identity that other replicas look up, `<instance>/MusterReplica`. The `internal` adapter serves
+  /// it.
   founding_servant(std::string replica_name, Ice::Identity replica, Ice::ObjectAdapterPtr internal)
       : replica_name_{std::move(replica_name)}, replica_{std::move(replica)}, internal_{std::move(internal)} {}
 

@@ -188,8 +188,8 @@ locate_result locator_servant::find_again(const waiting_request& request, const 
 }
 
 void locator_servant::answer_after_activation(waiting_request request, locator::activation_candidates candidates) {
-  // Requests with the same id share one activation. Filtered requests may share one only if their candidates are the
-  // same.
+  // Build the key under which concurrent lookups share one server activation. It is the id that was looked up. For a
+  // filtered lookup it also contains the candidate adapters, because those can differ between lookups.
   auto id = request.preference.excludes_others ? fmt::format("{}\n{}", request.id, fmt::join(candidates.adapters, "\n"))
                                                : request.id;
   auto on_done = [this, request = std::move(request)](const deployment::request_outcome& outcome) {

@@ -30,7 +30,7 @@ class unmoved_search : public std::enable_shared_from_this<unmoved_search> {
   struct member {
     std::string id;
     bool has_moved{false};
-    bool is_active{false};  ///< active in Muster; being startable is not enough, because the start may fail
+    bool is_active{false};  ///< the adapter is active under Muster; false if it could only be started, which may fail
   };
 
   unmoved_search(old_grid& icegrid, registry::service& service, std::vector<std::string> order,
@@ -118,7 +118,7 @@ class peer_finder final : public Ice::Object {
       : servant_{std::move(servant)}, icegrid_{icegrid} {}
 
   bool _iceDispatch(IceInternal::Incoming& incoming, const Ice::Current& current) override {
-    // The first `startOver` marks the start of the parameters, and the second rewinds to it.
+    // Mark the start of the parameters, so that they can be read twice. The next `startOver` rewinds to this mark.
     incoming.startOver();
     const Ice::Byte* first = nullptr;
     Ice::Int size = 0;
@@ -187,8 +187,8 @@ class registration_relay final : public Ice::BlobjectArrayAsync {
                       note_loss();
                       on_failure(failure);
                     };
-                    // Try Muster too: the node may already have migrated to Muster, and only lost its session for a
-                    // moment.
+                    // IceGrid did not accept the registration, so try Muster. The server's node may already have
+                    // migrated, and only lost its session for a moment.
                     servant_->ice_invokeAsync(to_range(params), on_answer, on_own_failure, current);
                   });
   }
@@ -249,7 +249,7 @@ void find_unmoved(old_grid& icegrid, registry::service& service, std::string_vie
   std::vector<unmoved_search::member> members;
   for (const auto& adapter_id : order) {
     const auto* adapter = view.state.find_deployed_adapter(adapter_id);
-    if (adapter == nullptr) continue;  // a filter may return any id
+    if (adapter == nullptr) continue;  // skip unknown ids, which a plug-in's filter may return
     const auto& entry = adapter->entry;
     const bool is_here = has_moved(view, entry.node);
     if (is_here && !serves_well(view.activity, entry)) continue;

@@ -31,7 +31,7 @@ class old_grid {
   struct answer {
     bool is_ok{false};  ///< if false, `body` is a user exception
     bytes body;
-    bool is_stale{false};  ///< this is a cached answer, because IceGrid does not respond
+    bool is_stale{false};  ///< true if the answer comes from the cache, because IceGrid does not respond
   };
   /// Called once, with nullopt if IceGrid does not answer. Must not block.
   using answer_done = std::function<void(const std::optional<answer>&)>;

@@ -21,7 +21,7 @@ class query_servant final : public byte_servant {
         filters_{filters},
         seed_{seed} {}
 
-  /// If a filter applies to the request, returns false and answers later.
+  /// Dispatches a query. If a plug-in's filter applies to the query, returns false and answers asynchronously.
   bool _iceDispatch(IceInternal::Incoming& incoming, const Ice::Current& current) override;
 
  protected:

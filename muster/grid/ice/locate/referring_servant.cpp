@@ -15,7 +15,8 @@ namespace {
 constexpr auto referred_mark = "Muster.Referred";  ///< forwarded by another replica; do not forward it again
 constexpr auto own_copy_mark = "Muster.OwnCopy";   ///< sent by this replica to itself; answer from local data
 
-/// The timeout of a forwarded lookup. If a server takes longer to start, the client's retry finds it.
+/// The timeout of a lookup that is forwarded to another replica. If the lookup times out while it waits for a server to
+/// start, the client's retry finds that server.
 constexpr duration referral_timeout = std::chrono::seconds{5};
 /// The largest size of an encapsulation that holds only a null proxy or an empty sequence.
 constexpr std::size_t empty_reply_bytes_max = 8;
@@ -23,8 +24,8 @@ constexpr std::size_t empty_reply_bytes_max = 8;
 /// Carries out one lookup at a stale replica.
 class referred_lookup : public std::enable_shared_from_this<referred_lookup> {
  public:
-  /// `may_deny` allows the answer "not found". It is set for the registry's own objects, which depend only on what is
-  /// running now.
+  /// `may_deny` allows the answer "not found" although the replica is stale. It is set for the registry's own objects,
+  /// whose existence depends on what is running now, not on the database.
   referred_lookup(IceInternal::Incoming& incoming, Ice::Current current, byte_view params, bool may_deny)
       : current_{std::move(current)},
         params_{params.begin(), params.end()},
@@ -70,7 +71,7 @@ class referred_lookup : public std::enable_shared_from_this<referred_lookup> {
       target()->ice_invokeAsync(current_.operation, current_.mode, to_range(params_), on_answer, on_failure,
                                 /*sent=*/nullptr, context);
     } catch (const Ice::LocalException&) {
-      on_failure(std::current_exception());  // the process is shutting down
+      on_failure(std::current_exception());  // report the failure to send, which occurs during a shutdown
     }
   }
 
@@ -102,7 +103,7 @@ class referring_servant final : public Ice::Object {
   bool _iceDispatch(IceInternal::Incoming& incoming, const Ice::Current& current) override {
     const auto state = service_.current();
     if (!state->is_outdated || !is_lookup(current)) return servant_->_iceDispatch(incoming, current);
-    // The first `startOver` marks the start of the parameters, and the second rewinds to it.
+    // Mark the start of the parameters, so that they can be read twice. The next `startOver` rewinds to this mark.
     incoming.startOver();
     const Ice::Byte* first = nullptr;
     Ice::Int size = 0;

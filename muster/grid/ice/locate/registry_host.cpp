@@ -28,11 +28,11 @@ void deactivate(const Ice::ObjectAdapterPtr& adapter) {
   try {
     adapter->deactivate();
   } catch (const Ice::LocalException&) {
-    // The communicator is being destroyed, which also deactivates its adapters.
+    // Ignore the exception: the communicator is being destroyed, which also deactivates its adapters.
   }
 }
 
-// Destroys an adapter that has no slow requests in progress.
+// Destroys `adapter` if it is set. This waits for the adapter's requests, so none of them may be slow.
 void destroy(const Ice::ObjectAdapterPtr& adapter) {
   if (adapter) adapter->destroy();
 }
@@ -208,7 +208,7 @@ void registry_host::exit_unless_closed() {
   try {
     throw;
   } catch (const Ice::ObjectAdapterDeactivatedException&) {
-    // `close` was called meanwhile.
+    // Not an error: `close` has deactivated the adapter meanwhile.
   } catch (const Ice::CommunicatorDestroyedException&) {
   } catch (const Ice::Exception&) {
     on_exit_required(fmt::format("the replica cannot start serving clients: {}", to_text(std::current_exception())));

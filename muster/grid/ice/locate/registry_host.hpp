@@ -43,8 +43,8 @@ struct servant_context {
   Ice::ObjectAdapterPtr client;
   Ice::ObjectAdapterPtr server;
   Ice::ObjectAdapterPtr internal;
-  Ice::ObjectAdapterPtr session_manager;        ///< null where not configured
-  Ice::ObjectAdapterPtr admin_session_manager;  ///< null where not configured
+  Ice::ObjectAdapterPtr session_manager;        ///< null if its endpoints are not configured
+  Ice::ObjectAdapterPtr admin_session_manager;  ///< null if its endpoints are not configured
   /// This replica's own locator. It resolves indirect proxies that clients pass in.
   std::shared_ptr<Ice::LocatorPrx> locator;
   /// Runs slow work on a background thread, which is neither a dispatch thread nor the service's strand.
@@ -143,7 +143,9 @@ class registry_host final : public registry::listener {
 
   os::port_watch port_watch_{log_};
   Ice::ObjectAdapterPtr internal_;
-  Ice::ObjectAdapterPtr founding_;  ///< only the background thread uses it
+  /// The temporary client adapter of an empty replica that waits to bootstrap a grid. Only the background thread uses
+  /// it.
+  Ice::ObjectAdapterPtr founding_;
 
   // Guards the adapters, which `close` reads while the background thread makes them. No other lock is taken under it.
   mutable std::mutex mutex_;

@@ -27,7 +27,8 @@ class icegrid_bridge final : public old_grid {
   void when_reached(std::function<void()> open) override;
   void note_lost_registration(std::string server, const std::optional<answer>& given) override;
 
-  /// Makes `when_reached` wait for IceGrid's first answer. `remember` then runs before the waiting callbacks.
+  /// Makes `when_reached` delay its callbacks until IceGrid has answered for the first time. `remember` runs just
+  /// before those callbacks, to record that first contact.
   void await_first_contact(std::function<void()> remember);
   /// Describes the current problem with IceGrid. Empty while IceGrid answers and rejects nothing.
   [[nodiscard]] std::string trouble() const { return *trouble_.load(); }
@@ -37,7 +38,7 @@ class icegrid_bridge final : public old_grid {
   [[nodiscard]] std::set<std::string> take_unregistered() {
     return unregistered_.with([](auto& servers) { return std::exchange(servers, {}); });
   }
-  /// Ends all calls without an answer. Call it before the communicator is destroyed.
+  /// Fails all pending calls to IceGrid. Call this before the communicator is destroyed.
   void stop();
 
  private:
@@ -69,7 +70,7 @@ class icegrid_bridge final : public old_grid {
   std::vector<std::function<void()>> on_first_contact_;
   std::string ping_failure_;
   std::string registration_failure_;
-  std::string refusal_;  ///< describes the last call that IceGrid has rejected
+  std::string refusal_;  ///< describes the last call to IceGrid that was rejected or failed
   instant refused_at_{};
   bool is_pinging_registrations_{false};
   std::map<std::uint64_t, open_call> calls_;

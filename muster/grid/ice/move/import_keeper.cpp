@@ -31,7 +31,8 @@ config::property_map login_properties(const config::property_map& properties) {
   config::property_map out{{"Ice.Default.Locator", config::value_of(properties, "Muster.Registry.IceGrid.Locator")},
                            {"IceGridAdmin.Username", config::value_of(properties, "Muster.Registry.IceGrid.Username")},
                            {"IceGridAdmin.Password", config::value_of(properties, "Muster.Registry.IceGrid.Password")},
-                           {"Ice.Plugin.IceSSL", "1"},  // a stored proxy may have TLS endpoints
+                           // Load TLS support, because a stored proxy may have TLS endpoints.
+                           {"Ice.Plugin.IceSSL", "1"},
                            {"Ice.MessageSizeMax", "262144"},
                            {"Ice.Override.ConnectTimeout", "2000"}};
   for (const auto& property : properties) {

@@ -18,8 +18,8 @@ struct dynamic_entry {
 };
 
 struct dynamic_entries {
-  std::map<std::string, dynamic_entry> adapters{};  ///< by id
-  std::map<std::string, dynamic_entry> objects{};   ///< by the text of the identity
+  std::map<std::string, dynamic_entry> adapters{};  ///< keyed by adapter id
+  std::map<std::string, dynamic_entry> objects{};   ///< keyed by the object's identity, as text
 
   [[nodiscard]] static dynamic_entries of(const transfer::registry_data& data,
                                           const transfer::proxy_text_codec& proxies);

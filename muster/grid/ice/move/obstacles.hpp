@@ -9,7 +9,8 @@
 /// Finds the settings of IceGrid's registries that would break a migration (docs/guide/from-icegrid.md).
 namespace muster::ice {
 
-/// Reads a registry's properties through its facet `Properties`, which it has unless `Ice.Admin.*` turns that off.
+/// Reads the properties of an IceGrid replica through its admin facet `Properties`. The facet exists unless an
+/// `Ice.Admin.*` property turns it off.
 [[nodiscard]] result<config::property_map> read_stock_properties(const admin_client& client,
                                                                  const std::string& replica);
 

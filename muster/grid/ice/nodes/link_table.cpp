@@ -13,7 +13,7 @@ namespace muster::ice {
 namespace {
 
 constexpr std::size_t fragment_bytes_max = std::size_t{32} << 10U;
-/// A link's first incoming message has a lower limit, because the peer has not identified itself yet.
+/// The size limit of a link's first incoming message. It is low because the peer has not identified itself yet.
 constexpr std::size_t first_message_bytes_max = std::size_t{1} << 20U;
 constexpr std::size_t message_bytes_max = std::size_t{256} << 20U;
 
@@ -77,7 +77,7 @@ void link_table::add(link_id id, const Ice::ConnectionPtr& connection) {
     connection->setACM(Ice::nullopt, Ice::ACMClose::CloseOff, Ice::ACMHeartbeat::HeartbeatOff);
     connection->setCloseCallback([this](const Ice::ConnectionPtr& closed) { handle_closed(closed); });
   } catch (const Ice::CommunicatorDestroyedException&) {
-    // The process is shutting down.
+    // Ignore the exception, because the process is shutting down.
   }
 }
 

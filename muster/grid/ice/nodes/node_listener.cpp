@@ -59,7 +59,8 @@ void node_listener::receive(node_protocol::link_id link, const Ice::ConnectionPt
 result<void> node_listener::check_certificate(const Ice::ConnectionPtr& connection, const std::string& node) const {
   if (requires_roles_) return check_role(connection, peer_kind::node, node);
   if (!requires_certificate_name_) {
-    // With `IceSSL.VerifyPeer=1`, Ice accepts TLS connections without a certificate. Nodes must still send one.
+    // Reject a node that uses TLS without a certificate. Ice itself accepts such connections with
+    // `IceSSL.VerifyPeer=1`.
     if (!verifies_peers_ || !is_anonymous(connection)) return {};
     return fail(errc::permission_denied, "node '{}' has sent no certificate; over TLS it needs IceSSL.CertFile", node);
   }

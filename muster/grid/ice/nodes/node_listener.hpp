@@ -17,7 +17,7 @@ namespace muster::ice {
 /// the node's `hello` message to the replica. The listener must outlive the communicator.
 class node_listener final : public registry::node_transport {
  public:
-  /// Adds its servant to the internal adapter, and attaches itself to `nodes`.
+  /// Adds the listener's servant to the adapter `internal`, and makes the listener the transport of `nodes`.
   node_listener(const Ice::ObjectAdapterPtr& internal, const config::registry_settings& settings,
                 registry::node_registry& nodes, event_log& log);
 

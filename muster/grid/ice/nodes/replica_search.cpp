@@ -34,7 +34,8 @@ replica_search::replica_search(const std::shared_ptr<Ice::LocatorPrx>& locator, 
       on_found_{std::move(on_found)} {
   const auto endpoints = locator->ice_getEndpoints();
   if (endpoints.empty()) {
-    // The discovery plug-in's locator is an object in this process, and has no endpoints.
+    // A locator without endpoints is the discovery plug-in's, which lives in this process. Give it a placeholder
+    // address.
     const peer_address plugin{"IceLocatorDiscovery"};
     locators_.emplace(plugin.listed, known_locator{locator, grid_node::found_by::discovery, plugin});
     return;
@@ -154,7 +155,7 @@ void replica_search::ask_for_locators(const std::shared_ptr<Ice::ObjectPrx>& loc
     Ice::uncheckedCast<Ice::LocatorPrx>(locator)->findObjectByIdAsync({"Locator", instance_name_}, on_answer,
                                                                       [](const std::exception_ptr&) {});
   } catch (const Ice::Exception&) {
-    // The node is shutting down, or the connection has closed.
+    // Ignore the failure to send: the node is shutting down, or the connection has closed.
   }
 }
 
@@ -187,7 +188,8 @@ void replica_search::forget(const std::set<std::string>& strangers) {
 void replica_search::forget_all_but(const std::vector<node_protocol::member>& members) {
   std::set<std::pair<std::string, int>> kept;
   for (const auto& member : members) {
-    if (member.client.is_null()) return;  // any known locator could be this member's, so forget none
+    // If a replica's client endpoints are unknown, any locator could belong to that replica, so forget none.
+    if (member.client.is_null()) return;
     for (const auto& endpoint : ip_endpoints_of(member.client.view())) kept.emplace(endpoint.host, endpoint.port);
   }
   const auto is_in_use = [this](const auto& address) { return connected_replicas_.contains(address.second.replica); };
@@ -228,7 +230,7 @@ std::string replica_search::describe_failure(const failed_attempt& attempt) cons
         "this machine's certificate is from another authority than the replica's ({}); issue both from the same CA",
         to_text(failure));
   } catch (const Ice::ConnectionLostException&) {
-    // Under TLS 1.3, a caller whose certificate is refused sees only that the connection ends.
+    // With TLS, name both possible causes: under TLS 1.3, a rejected certificate looks just like a closed connection.
     if (!requires_tls_) return to_text(failure);
     return fmt::format(
         "the replica has stopped, or it refuses this machine's certificate, which may be from another authority ({})",

@@ -31,8 +31,8 @@ class replica_search {
   void add(const std::shared_ptr<Ice::ObjectPrx>& locator, grid_node::found_by origin);
   /// Adds the locator of the replica in this process, which needs no connection.
   void add_collocated(const std::shared_ptr<Ice::ObjectPrx>& locator);
-  /// Requests the replica's internal endpoints at each known address that has no pending request. Does not wait.
-  /// `grid_node::ready` describes the arguments of `ask`, `forget` and `forget_all_but`.
+  /// Asks each known locator address for its replica's internal endpoints, unless a request to that address is pending.
+  /// Does not wait. The node's core supplies the arguments of this and the next two functions; see `grid_node::ready`.
   void ask(const std::set<std::string>& connected_replicas);
   void forget(const std::set<std::string>& strangers);
   void forget_all_but(const std::vector<node_protocol::member>& members);
@@ -49,9 +49,9 @@ class replica_search {
   struct known_address {
     std::shared_ptr<Ice::LocatorPrx> locator{};  ///< the proxy that `locator_of` returns
     bool is_exact{true};                         ///< true if `locator` can connect to no other address
-    std::string replica{};                       ///< the internal endpoints in this address's last answer
-    std::string last_replica{};                  ///< like `replica`, but kept after a failure
-    std::set<std::string> replica_hosts{};       ///< the hosts in `replica`
+    std::string replica{};  ///< The internal endpoints of the replica that answered the last request to this address.
+    std::string last_replica{};             ///< the replica that last answered here; kept after a failure
+    std::set<std::string> replica_hosts{};  ///< the hosts of the endpoints in `replica`
     bool has_pending_request{false};
     std::string logged_failure{};
   };
@@ -85,7 +85,7 @@ class replica_search {
   bool asks_all_{false};
 
   std::mutex mutex_;
-  std::map<std::string, known_locator> locators_;  ///< by endpoint
+  std::map<std::string, known_locator> locators_;  ///< keyed by the text of the locator's endpoint
   std::set<std::string> connected_replicas_;
 };
 

@@ -37,8 +37,9 @@ void server_calls::start(const grid_node::ping_adapter& call, const answer_callb
     } catch (const Ice::ConnectFailedException&) {
       finish(fail(to_error(failure)));
     } catch (...) {
-      // Other errors count as success. Either the server has answered, even if only that it lacks the object or does
-      // not trust this node. Or the node lacks the adapter's transport, which says nothing about the server.
+      // Count all other errors as a successful ping, because they do not show that the server is down. The server may
+      // have answered that it lacks the object or does not trust this node, or this node may lack the adapter's
+      // transport.
       finish({});
     }
   };

@@ -77,8 +77,8 @@ class address_dialler::attempt : public std::enable_shared_from_this<attempt> {
     const bool is_turned_away =
         tls_ && tls_->finished_handshakes != earlier_handshakes_ && is_one_of<Ice::ConnectionLostException>(cause);
     end_connecting();
-    // If the peer closes the connection right after the TLS handshake, report a rejection only if the retry fails that
-    // way. On the first try, the peer may just have been killed.
+    // A close right after the TLS handshake suggests a rejected certificate. Report that only if it happens on the
+    // retry, because on the first try the peer may just have been killed.
     if (is_turned_away && has_retried_) {
       return finish(
           tl::unexpected{failed_attempt{peer_.address, cause, failed_attempt::finding::closed_after_handshake}});
@@ -143,7 +143,7 @@ class address_dialler::attempt : public std::enable_shared_from_this<attempt> {
 
   address_dialler& owner_;
   peer_request request_;
-  outcome_handler done_;  ///< null once it has been called
+  outcome_handler done_;  ///< receives the attempt's outcome; null afterwards
   peer_contact peer_;
   std::string key_;
   os::strand::timer timer_;

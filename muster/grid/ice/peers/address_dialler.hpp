@@ -10,7 +10,7 @@
 
 namespace muster::ice {
 
-/// Connects to a single address, through a proxy with one endpoint, and then runs `peer_request::question` there.
+/// Connects to a single address of a peer, and then identifies the peer by calling `peer_request::question`.
 class address_dialler {
  public:
   using outcome_handler = std::function<void(const attempt_outcome&)>;

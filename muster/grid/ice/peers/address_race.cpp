@@ -32,7 +32,7 @@ Ice::EndpointSeq usable_endpoints_of(const peer_request& request) {
   return out;
 }
 
-/// Whether a different peer has answered. Such a peer publishes at least one host that the wanted peer does not have.
+/// Whether `peer` is a different process than `wanted`, which is the case if it publishes a host that `wanted` lacks.
 bool is_other_than(const Ice::ObjectPrx& wanted, const peer_contact& peer) {
   return peer.answer && !std::ranges::includes(hosts_of(wanted), hosts_of(*peer.answer));
 }
@@ -62,7 +62,8 @@ void address_race::start() {
 void address_race::add(const std::vector<peer_address>& found) {
   std::vector<attempt_schedule::candidate> candidates;
   for (const auto& address : found) {
-    // Try last an address that this machine has too, such as Docker's 172.17.0.1. It is unlikely to lead to the peer.
+    // Rank an address last if this machine has it too, such as Docker's 172.17.0.1, because it is unlikely to lead to
+    // the peer.
     const unsigned rank =
         (request_.question && address.is_own() ? 2U : 0U) + (address.text() == last_winner_.address ? 0U : 1U);
     const bool is_fallback = address.endpoint && is_secure(endpoints_.front()) && !address.is_secure();
@@ -110,8 +111,8 @@ void address_race::handle_outcome(std::size_t number, const attempt_outcome& out
     is_peer_down_ = false;
     return finish(*outcome);
   }
-  // A late answer: the peer seemed down, but may only have moved to a slow address. Forget its last address, so that
-  // the next race gives all addresses the whole timeout.
+  // If the peer answers after it was reported as down, it may have moved to a slower address. Forget its last address,
+  // so that the next `connect` gives all addresses the whole timeout.
   if (!done_ && is_peer_down_) ports_.winners.erase(key_);
   if (request_.is_exclusive && outcome->connection) outcome->connection->close(Ice::ConnectionClose::Gracefully);
   const auto cause = std::make_exception_ptr(Ice::ConnectFailedException{__FILE__, __LINE__, EHOSTUNREACH});
@@ -139,7 +140,7 @@ void address_race::handle_failure(std::size_t number, const failed_attempt& fail
 void address_race::give_up() {
   unreached_peer out{.attempts = {}, .is_down = is_peer_down_};
   for (const auto& [number, failure] : failures_) out.attempts.push_back(failure);
-  // The DNS lookup used up the timeout, so no attempt was started.
+  // If the DNS lookup used up the timeout and no attempt was started, report the first address as failed.
   if (out.attempts.empty()) out.attempts.push_back(silence_at(addresses_.front()));
   std::ranges::stable_sort(out.attempts, {}, [](const failed_attempt& one) {
     return std::tuple{one.address.is_own(), !one.is_rejection(), is_one_of<Ice::TimeoutException>(one.cause)};

@@ -43,7 +43,7 @@ class address_race : public std::enable_shared_from_this<address_race> {
 
   const ports ports_;
   peer_request request_;
-  std::function<void(const peer_outcome&)> done_;  ///< null once it has been called
+  std::function<void(const peer_outcome&)> done_;  ///< receives the race's outcome; null afterwards
   const std::string key_;
   const Ice::EndpointSeq endpoints_;
   const instant deadline_;

@@ -25,8 +25,8 @@ class attempt_schedule {
 
   struct candidate {
     unsigned rank{0};  ///< lower ranks start first; equal ranks start in the order in which they were added
-    /// A fallback starts only when all others have failed, or after half of the timeout. So a plain connection does not
-    /// win against one with TLS merely because it is faster.
+    /// If true, this address is tried only when all other addresses have failed, or after half of the timeout. So a
+    /// plain connection does not win against one with TLS merely because it is faster.
     bool is_fallback{false};
   };
 
@@ -40,7 +40,7 @@ class attempt_schedule {
   /// a connection.
   void handle_peer_down(instant now) noexcept;
 
-  /// Returns the number of a candidate to try now. Call it until it returns nothing.
+  /// Returns the number of an address that should be tried now. Call this repeatedly until it returns nullopt.
   [[nodiscard]] std::optional<std::size_t> poll_attempt(instant now);
   [[nodiscard]] bool has_failed(instant now) const;
   [[nodiscard]] instant next_deadline(instant now) const;

@@ -59,7 +59,8 @@ void endpoint_resolver::remember(const std::string& name, std::vector<std::strin
 
 std::vector<peer_address> endpoint_resolver::last_addresses_of(const peer_address& listed) const {
   std::vector<peer_address> out;
-  // Check for a shutdown, because Ice destroys its endpoint parsers before it destroys plug-ins such as the connector.
+  // Skip the cache during a shutdown. Building an endpoint needs Ice's endpoint parsers, which Ice destroys before
+  // plug-ins such as this connector.
   if (const auto found = last_hosts_.find(listed.host); found != last_hosts_.end() && !communicator_->isShutdown()) {
     try {
       for (const auto& host : found->second) {
@@ -67,7 +68,7 @@ std::vector<peer_address> endpoint_resolver::last_addresses_of(const peer_addres
             {listed.listed, listed.host, host, listed.port, with_host(*communicator_, listed.endpoint, host)});
       }
     } catch (const Ice::LocalException&) {
-      out.clear();  // The communicator is being destroyed.
+      out.clear();  // The communicator is being destroyed, so report the name as unresolved.
     }
   }
   if (out.empty()) out.push_back({listed.listed, listed.host, /*host=*/"", listed.port, listed.endpoint});

@@ -33,13 +33,14 @@ class peer_connector final : public Ice::Plugin {
   explicit peer_connector(const Ice::CommunicatorPtr& communicator);
   ~peer_connector() override;
 
-  /// Connects to the proxy's addresses concurrently. If the request has a `question`, the proxy denotes one specific
-  /// peer: the address that worked last is tried first, and an address at which another peer answers counts as failed.
-  /// Without a `question`, any peer is accepted.
+  /// Connects to the proxy's addresses concurrently. If the request has a `question` (a call that identifies the peer),
+  /// the proxy denotes one specific peer: the address that worked last is tried first, and an address at which another
+  /// peer answers counts as failed. Without a `question`, any peer is accepted.
   void connect(peer_request request, std::function<void(const peer_outcome&)> done);
   /// Resolves the endpoint's host name, and passes the addresses to `done`; see `endpoint_resolver`.
   void resolve(Ice::EndpointPtr endpoint, duration timeout, std::function<void(const std::vector<peer_address>&)> done);
-  /// Connects to `address`, ignoring the endpoints of `request.proxy`, and runs `request.question` there.
+  /// Connects to `address`, ignoring the endpoints of `request.proxy`, and then identifies the peer by calling
+  /// `request.question`.
   void ask(peer_address address, peer_request request, std::function<void(const attempt_outcome&)> done);
   /// Whether TLS must check the host name from which the address was resolved. If so, only this connector can connect
   /// to the numeric address. Call this only from one of the connector's callbacks.

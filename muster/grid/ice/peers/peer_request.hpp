@@ -21,7 +21,7 @@ struct peer_contact {
   peer_address address;
   Ice::ConnectionPtr connection;             ///< null if the object is in this process
   std::shared_ptr<Ice::ObjectPrx> proxy;     ///< the request's proxy, bound to that connection
-  std::shared_ptr<Ice::ObjectPrx> answer{};  ///< the result of `peer_request::question`
+  std::shared_ptr<Ice::ObjectPrx> answer{};  ///< the endpoints that the peer reported when asked to identify itself
 };
 
 using proxy_handler = std::function<void(const std::shared_ptr<Ice::ObjectPrx>&)>;
@@ -34,7 +34,7 @@ using identity_query = std::function<void(const peer_contact&, const proxy_handl
 /// connection to an endpoint of the same kind.
 void ask_for_internal_endpoints(const peer_contact& peer, const proxy_handler& done, const exception_handler& failed);
 void ask_for_client_endpoints(const peer_contact& peer, const proxy_handler& done, const exception_handler& failed);
-/// Returns a `identity_query` that asks a locator for the internal endpoints of the locator's own replica.
+/// Returns an `identity_query` that asks a locator for the internal endpoints of the locator's own replica.
 [[nodiscard]] identity_query ask_for_replica_of(std::string instance_name);
 
 struct failed_attempt {
@@ -74,8 +74,8 @@ struct peer_request {
   /// Set this if no other request uses the proxy's connection id. The connector then closes the connections that it
   /// does not return. Otherwise Ice closes them when they are idle.
   bool is_exclusive{false};
-  /// Set this if the caller has an alternative to this peer. The peer then counts as down once any numeric endpoint on
-  /// another machine refuses the connection.
+  /// If true, the peer counts as down once it refuses a connection at any endpoint that has another machine's IP
+  /// address. Set this if the caller has an alternative to this peer.
   bool fails_fast{false};
   /// Called immediately for each TLS rejection, while the attempts at other addresses continue.
   std::function<void(const failed_attempt&)> on_rejection{};

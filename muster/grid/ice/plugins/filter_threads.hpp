@@ -34,7 +34,7 @@ class filter_threads final : public filter_executor {
  private:
   class state;
 
-  const std::shared_ptr<state> state_;  ///< shared with the lanes' threads
+  const std::shared_ptr<state> state_;  ///< shared with the threads that run the filters
 };
 
 }  // namespace muster::ice

@@ -22,8 +22,8 @@ constexpr const char* setter_symbol =
     "_ZN7IceGrid23setRegistryPluginFacadeERKSt10shared_ptrINS_20RegistryPluginFacadeEE";
 constexpr const char* cpp98_library = "libIce.so." ICE_SO_VERSION;
 
-/// Returns each registry plug-in's setter, by the name of its property. A plug-in that cannot be loaded is left out,
-/// because Ice will report that.
+/// Returns, for each registry plug-in, the function that gives it the `RegistryPluginFacade`. The key is the plug-in's
+/// property name. A plug-in that cannot be loaded is left out, because Ice will report that.
 result<std::map<std::string, facade_setter>> find_registry_plugins(const config::property_map& properties) {
   std::map<std::string, facade_setter> setters;
   for (const auto& [name, value] : properties) {
@@ -34,7 +34,7 @@ result<std::map<std::string, facade_setter>> find_registry_plugins(const config:
     } catch (const IceUtil::Exception&) {
       continue;
     }
-    // Ice never unloads a library, so the setter outlives `library`.
+    // `library` can be a local variable: Ice never unloads a library, so the function found in it stays valid.
     const IceInternal::DynamicLibraryPtr library = new IceInternal::DynamicLibrary;
     if (words.empty() || library->loadEntryPoint(words.front()) == nullptr) continue;
     if (::dlopen(cpp98_library, RTLD_LAZY | RTLD_NOLOAD) != nullptr) {

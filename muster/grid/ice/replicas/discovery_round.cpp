@@ -62,7 +62,7 @@ void replica_transport::discovery_round::await(const Send& send, std::function<v
   try {
     send(on_answer, [end](const std::exception_ptr&) { end(); });
   } catch (const Ice::Exception&) {
-    end();  // The process is shutting down, or the connection has ended. That counts as no answer.
+    end();  // Count the request as unanswered: the process is shutting down, or the connection has closed.
   }
 }
 
@@ -141,8 +141,8 @@ void replica_transport::discovery_round::ask_locator(const proxy& locator, sourc
   const bool is_elsewhere = origin == source::recorded && !std::ranges::all_of(endpoints, is_own);
   const auto target = locator->ice_locator(nullptr)->ice_connectionId("muster-search")->ice_timeout(timeout_ms_);
   for (const auto& endpoint : endpoints) {
-    // If this machine has the same address, such as Docker's 172.17.0.1, do not attribute an answer from there to the
-    // recorded replica.
+    // A replica on another machine may list an address that this machine has too, such as Docker's 172.17.0.1. Do not
+    // attribute an answer from that address to that replica.
     const trail way_there = is_elsewhere && is_own(endpoint) ? trail{} : way;
     await<std::vector<peer_address>>(
         [&](const auto& done, const auto&) { transport_->connector_->resolve(endpoint, timeout_, done); },
@@ -194,7 +194,8 @@ void replica_transport::discovery_round::handle_locator(std::size_t number, sour
   const auto key = ask_replica(internal, way);
   update([&] {
     ledger_.handle_locator_answer(number, key);
-    report_rejections();  // that replica may have had a rejection earlier in this round
+    // Report again, because a certificate rejection by this locator's replica may have been recorded earlier.
+    report_rejections();
   });
 }
 
@@ -247,7 +248,7 @@ void replica_transport::discovery_round::send_question(pending_question question
   if (!link) return handle_closed(question);
   if (!transport_->is_current(question_.round)) return;
   if (!link->try_begin_question()) {
-    link->close();  // Earlier questions on this connection got no answer, so open a new one.
+    link->close();  // Earlier requests on this connection got no answer, so open a new connection.
     return connect(question);
   }
   // Record a provisional failure. It is logged if the next round begins before the answer arrives.
@@ -328,8 +329,8 @@ std::shared_ptr<Ice::ObjectPrx> replica_transport::discovery_round::apply_tls_re
   const auto own = transport_->own_proxy();
   if (!own || !std::ranges::all_of(own->ice_getEndpoints(), is_secure)) return other;
   auto secure = with_secure_endpoints_only(other);
-  // Warn if no endpoint is left, but not if a `reported` locator named the replica. A trusted locator may name the
-  // same replica, which is then contacted after all.
+  // Warn that the replica is skipped because it has no TLS endpoint. Do not warn if it was named by a locator known
+  // only from another locator, because a trusted locator may still name it, and then it is contacted after all.
   if (origin != source::reported && secure->ice_getEndpoints().empty() && !other->ice_getEndpoints().empty()) {
     log_once(
         passed_over(), other->ice_getEndpoints().front()->toString(),

@@ -45,9 +45,9 @@ class replica_transport::discovery_round : public std::enable_shared_from_this<d
   /// replicas that an untrusted locator names. Otherwise an impostor could lead a slave to a false master, by listening
   /// at a client endpoint or at an address that a replica had before the grid used TLS.
   enum class source {
-    configured,  ///< it is the default locator, or was found through the discovery plug-in
-    recorded,    ///< it belongs to a replica that this replica has met before
-    reported,    ///< another locator named it
+    configured,  ///< the default locator, or a locator that the discovery plug-in found
+    recorded,    ///< the locator of a replica that this replica has met before
+    reported,    ///< a locator that another locator has named
   };
 
   void ask_known_replica(const replication::replica_info& known);
@@ -71,7 +71,8 @@ class replica_transport::discovery_round : public std::enable_shared_from_this<d
   void await(const Send& send, std::function<void(const Answer&)> use);
   /// Runs `change` under the mutex, and then completes the round if no more answers are needed.
   void update(const std::function<void()>& change);
-  /// The caller of `report_rejections` and `complete` must hold `mutex_`.
+  /// `report_rejections` passes the certificate rejections so far to the service, and `complete` passes the final
+  /// results of the search. Their caller must hold `mutex_`.
   void report_rejections() const;
   void complete();
 
@@ -94,7 +95,7 @@ class replica_transport::discovery_round : public std::enable_shared_from_this<d
 
   std::mutex mutex_;
   search_ledger ledger_;
-  std::size_t awaited_{1};  ///< the pending requests of `await`, plus one until `start` returns
+  std::size_t awaited_{1};  ///< the number of pending requests sent by `await`, plus one until `start` returns
   bool is_complete_{false};
   bool has_found_master_{false};
   std::set<std::string> failures_;  ///< all failures of this round, including those that were not logged again

@@ -15,7 +15,8 @@ constexpr std::size_t forwarded_answer_bytes_max = std::size_t{500} << 10U;
 /// The timeout of a read from a replica other than the master. It is needed because there may be no replication session
 /// with that replica, whose failure would otherwise end the wait.
 constexpr int peer_read_timeout_ms = 3'000;
-/// The timeout of a promotion. A slave whose machine has just booted waits up to 35 s for the nodes.
+/// The timeout of a forwarded promotion request. It is long because a slave whose machine has just booted waits up to
+/// 35 s for the nodes.
 constexpr int peer_promotion_timeout_ms = 45'000;
 
 /// Encodes the credentials for which `callRoute` has no parameters. An older master ignores this context.

@@ -52,7 +52,7 @@ void replica_link::close() noexcept {
   try {
     connection_->close(Ice::ConnectionClose::Forcefully);
   } catch (const Ice::LocalException&) {
-    // The connection is closed already.
+    // Ignore the exception, because the connection is closed already.
   }
 }
 

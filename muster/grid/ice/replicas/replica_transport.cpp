@@ -186,7 +186,7 @@ void replica_transport::shut_down(replication::peer_id slave) {
   try {
     link->remote()->ice_oneway()->shutdownAsync(nullptr, [](const std::exception_ptr&) {});
   } catch (const Ice::LocalException&) {
-    // The connection to the slave is closed already.
+    // Ignore the failed shutdown request, because the connection to the slave is closed already.
   }
 }
 
@@ -236,7 +236,7 @@ std::shared_ptr<replica_link> replica_transport::link_of(const Ice::ConnectionPt
     links_.emplace(link->id().value(), link);
     peer_by_connection_.emplace(connection.get(), link->id().value());
   }
-  // If the connection is closed already, Ice runs the callback immediately, on another thread.
+  // Watch for the connection to close. If it is closed already, Ice runs the callback at once, on another thread.
   try {
     connection->setCloseCallback([weak = weak_from_this()](const Ice::ConnectionPtr& closed) {
       if (const auto self = weak.lock()) self->handle_closed(closed);
@@ -331,7 +331,7 @@ bool replica_transport::accepts_sender(replica_link& link, const replication::me
 
 // A refused `describe` is handled here, because it belongs to no session and so the replication core ignores it.
 void replica_transport::handle_refused_question(const replica_link& link, const replication::refused& refusal) {
-  if (refusal.attempt != 0) return;  // this refusal answers an `open`, not a `describe`
+  if (refusal.attempt != 0) return;  // only a rejected `describe` has attempt 0; this one rejects a session
   const auto asked = take_question(link.id());
   if (!asked.round) return;
   asked.round->handle_rejection(asked, refusal.message);
@@ -357,7 +357,8 @@ void replica_transport::handle_frame(const Ice::ConnectionPtr& connection, byte_
     return;
   }
   if (!*message) {
-    // The message is incomplete. Check the role now, or an untrusted peer could make this replica buffer it for ever.
+    // Check the role in the peer's certificate although the message is still incomplete. Otherwise an untrusted peer
+    // could make this replica buffer the message for ever.
     if (requires_roles_ && !check_role(connection, peer_kind::replica, /*claimed_name=*/std::nullopt)) link->close();
     return;
   }

@@ -37,7 +37,9 @@ struct replica_transport_options {
   bool requires_certificate_name{false};
   /// The replicas that may act as master, if `requires_certificate_name` is set.
   std::vector<std::string> master_names{"Master"};
-  bool keeps_role{false};  ///< see `replication::options`; assumed to be the same on all replicas
+  /// Whether a replica restarts in its last role rather than its configured one. Assumed to be the same on all
+  /// replicas.
+  bool keeps_role{false};
 };
 
 /// Exchanges messages with other replicas over Ice (`Muster::Replica`), for the replication core.
@@ -108,18 +110,18 @@ class replica_transport final : public registry::transport, public std::enable_s
   void handle_closed(const Ice::ConnectionPtr& connection);
   [[nodiscard]] bool is_open() const;
   [[nodiscard]] bool is_current(std::uint64_t round) const;
-  /// Records `question` as pending on `link`. Returns false if the link has closed, or a later discovery round has
-  /// begun.
+  /// Records that a `describe` request awaits its answer on `link`. Returns false if the link has closed, or a later
+  /// discovery round has begun.
   [[nodiscard]] bool expect_answer(const replica_link& link, std::uint64_t round, pending_question question);
-  /// Removes and returns the question that is pending on the peer's link. The result's `round` is null if there is
-  /// none, or if the argument `round` is given and is not the current round.
+  /// Removes and returns the `describe` request that awaits the peer's answer. The result has a null `round` if no
+  /// request is pending, or if the argument `round` names a discovery round other than the current one.
   [[nodiscard]] pending_question take_question(replication::peer_id peer, std::optional<std::uint64_t> round = {});
   [[nodiscard]] bool accepts_sender(replica_link& link, const replication::message& message);
   /// Checks the peer's certificate against `sender`, which the peer claims to be. Returns the problem, if there is one.
   [[nodiscard]] std::optional<std::string> certificate_problem(const Ice::ConnectionPtr& connection,
                                                                const replication::self_description& sender) const;
-  /// Handles a peer's refusal of this replica's `describe` message. Does nothing unless such a message is pending on
-  /// `link`.
+  /// Logs that a peer has rejected this replica's `describe` request, and informs the discovery round. Does nothing
+  /// unless such a request is pending on `link`.
   void handle_refused_question(const replica_link& link, const replication::refused& refusal);
 
   const Ice::CommunicatorPtr communicator_;
@@ -130,7 +132,7 @@ class replica_transport final : public registry::transport, public std::enable_s
   event_log& log_;
   registry::service* service_{nullptr};
   api::forwarder routes_;
-  /// Has no endpoints; takes requests on the connections that this replica opened.
+  /// An adapter without endpoints, which serves requests on the connections that this replica opened.
   Ice::ObjectAdapterPtr bidirectional_adapter_;
   std::shared_ptr<Ice::ObjectPrx> own_proxy_;
 
@@ -153,7 +155,7 @@ class replica_transport final : public registry::transport, public std::enable_s
     bool is_retry{false};
   };
   std::uint64_t current_round_{0};  ///< the number of the latest discovery round; earlier rounds stop sending requests
-  std::unordered_map<std::uint64_t, pending_question> pending_questions_;  ///< by peer
+  std::unordered_map<std::uint64_t, pending_question> pending_questions_;  ///< keyed by peer id
   std::set<std::string> logged_failures_;                                  ///< the last discovery round's failures
   std::string logged_refusal_;  ///< the message of the refusal that was logged last, to avoid repeats
   bool is_closed_{false};

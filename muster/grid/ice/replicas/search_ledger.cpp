@@ -66,17 +66,17 @@ bool search_ledger::is_alias(const locator_entry& silent) const {
     if (!other.replica || other.address.port != address.port || other.address.host == address.host) return false;
     const auto found = replicas_.find(*other.replica);
     if (found == replicas_.end() || found->second.state != progress::answered) return false;
-    // Debian maps a machine's own name to 127.0.1.1, so treat that address as an alias of this replica. Do not if this
-    // replica has itself answered at a loopback address, because the name may then stand for other replicas that it
-    // should join.
+    // Debian maps a machine's own name to 127.0.1.1, so treat that address as another address of this replica. The
+    // exception is a replica that itself answers at a loopback address: 127.0.1.1 may then be another replica on the
+    // same machine.
     if (*other.replica == own_key && !address.name.empty() && address.host == "127.0.1.1") {
       return !other.address.host.starts_with("127.");
     }
     // Two separately configured endpoints count as two replicas, even if they are on one machine.
     const bool has_same_name = other.address.listed == address.listed;
     if (found->second.client_hosts.contains(address.host)) return has_same_name || !silent.way.is_listed;
-    // A pending address of the same IP version is not an alias yet, because a second replica on that machine may still
-    // answer there.
+    // While a request to an address of the same IP version is pending, do not attribute that address to the replica
+    // that has answered. A second replica on that machine may still answer there.
     const bool may_answer = !silent.failed && address.is_ipv6() == other.address.is_ipv6();
     return has_same_name && !may_answer && found->second.machine_hosts.contains(address.host);
   });
@@ -125,8 +125,8 @@ std::vector<replication::contact> search_ledger::contacts() const {
   using kind = replication::contact::kind;
   std::vector<replication::contact> out;
   std::map<std::string, replication::contact> by_name;
-  // A known replica is asked at several addresses. A rejection overrides the other outcomes, because the answer at one
-  // of them may be another replica's.
+  // Combine the outcomes from all addresses of a known replica. A rejection overrides an answer, because the answer may
+  // have come from a different replica.
   const auto merge = [&](const trail& way, const replication::contact& found) {
     for (const auto& known : way.recorded) {
       auto& best = by_name.try_emplace(known.name, found).first->second;

@@ -33,8 +33,9 @@ class search_ledger {
     bool is_rejection{false};
   };
 
-  /// Records a locator's address, and returns its number if it should be asked. Only a configured locator can be
-  /// trusted, so an address may be asked twice: once with `is_configured`, and once without.
+  /// Records a locator's address, and returns its index if it should be asked. Returns nullopt if the address is
+  /// already recorded, or if there are too many. An address is recorded separately with and without `is_configured`,
+  /// because only a configured locator's answer can be trusted.
   [[nodiscard]] std::optional<std::size_t> add_locator(const peer_address& address, bool is_configured,
                                                        const trail& way);
   void handle_locator_answer(std::size_t locator, const std::string& key) { locators_.at(locator).replica = key; }
@@ -65,7 +66,7 @@ class search_ledger {
   [[nodiscard]] std::vector<replication::contact> contacts() const;
   /// The failed addresses, except those of replicas that have answered at another address.
   [[nodiscard]] std::vector<failure> failures() const;
-  /// The databases of the replicas of other grids, by key.
+  /// The replicas that turned out to belong to other grids: maps their internal endpoints to their database ids.
   [[nodiscard]] const std::map<std::string, uuid>& strangers() const noexcept { return strangers_; }
 
  private:

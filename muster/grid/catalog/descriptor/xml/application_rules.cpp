@@ -28,7 +28,7 @@ std::shared_ptr<IceGrid::LoadBalancingPolicy> read_policy(element_reader& reader
 void application(element_reader& reader, scope context) {
   context.application = reader.current_traversal().begin_application();
   if (!context.application) return reader.refuse("this is a second <application>; give each its own file");
-  // An empty part stands for the application as a whole.
+  // Record the position of the application as a whole, which an empty `part` stands for.
   reader.current_traversal().record_position(reader.start(), /*part=*/{});
   const options& read_options = reader.current_traversal().read_options();
   if (reader.boolean("import-default-templates", /*fallback=*/false) && read_options.default_templates) {

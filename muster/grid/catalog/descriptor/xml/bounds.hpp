@@ -2,7 +2,8 @@
 
 #include <cstddef>
 
-/// The bounds that keep time and memory small for any input. docs/reference/grid-guarantees.md lists them.
+/// The limits of the XML reader, which keep its time and memory small for any input. docs/reference/grid-guarantees.md
+/// lists them.
 namespace muster::descriptor::xml {
 
 inline constexpr std::size_t mebibyte = std::size_t{1} << 20U;
@@ -24,7 +25,7 @@ inline constexpr std::size_t element_warnings_max = 100;
 inline constexpr std::size_t databases_max = 256;
 /// The maximum number of entity and attribute declarations in the DOCTYPE of one file.
 inline constexpr std::size_t declarations_max = 1'000;
-/// With its XML entities expanded, a file may have 4 MiB, or twice its original size if that is more.
+/// The size limit of a file after its XML entities are expanded: 4 MiB, or twice the original size if that is more.
 inline constexpr std::size_t entity_bytes_max = 4 * mebibyte;
 inline constexpr int entity_factor_max = 2;
 

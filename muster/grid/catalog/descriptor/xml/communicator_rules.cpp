@@ -101,8 +101,8 @@ void property(element_reader& reader, scope context) {
 void property_set(element_reader& reader, scope context) {
   if (context.property_set) return read_reference(reader, context);
   auto& destination = destination_set(reader, context);
-  // `read_reference` refuses a reference if the set already has a property. Properties that earlier elements added to
-  // `destination` must not count, so collect this element's content in a separate set.
+  // Collect this element's content in a separate set. A reference to another set must precede all properties of its own
+  // element, and the check for that must not see the properties that earlier elements added to `destination`.
   IceGrid::PropertySetDescriptor element_set;
   context.property_set = &element_set;
   reader.read_children(context);

@@ -121,7 +121,7 @@ class tree_builder {
   }
 
   void close_element() {
-    if (error_message_) return;  // after XML_StopParser, expat still reports the end of <a/>
+    if (error_message_) return;  // ignore the end of <a/>, which expat reports even after XML_StopParser
     element closed = std::move(open_elements_.back());
     open_elements_.pop_back();
     open_elements_.back().children.push_back(std::move(closed));

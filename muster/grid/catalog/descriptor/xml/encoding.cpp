@@ -54,7 +54,8 @@ std::string declared_encoding(std::string_view content) {
   std::string name{declaration.substr(quote + 1, declaration.find_first_of("\"'/", quote + 1) - quote - 1)};
   for (char& character : name) character = static_cast<char>(std::toupper(static_cast<unsigned char>(character)));
   if (name == "LATIN-1") return "ISO-8859-1";
-  // The declaration was readable as ASCII, so the file is not UTF-16 or UTF-32, whatever the declaration says.
+  // Treat every declared UTF encoding as UTF-8. The declaration was readable as ASCII, so the file cannot be UTF-16 or
+  // UTF-32.
   return name.empty() || name.starts_with("UTF") ? "UTF-8" : name;
 }
 
@@ -107,7 +108,7 @@ result<std::string> decode_text(std::string_view file, std::string_view content,
                                                  encoding)));
   }
   if (text->starts_with(utf8_bom)) text->erase(0, utf8_bom.size());
-  if (text->ends_with('\x1A')) text->pop_back();  // the end-of-file mark that Windows' `copy` command appends
+  if (text->ends_with('\x1A')) text->pop_back();  // drop the end-of-file mark that Windows' `copy` appends
   blank_out_declaration(*text);
   return text;
 }

@@ -12,7 +12,7 @@ void read_element(element_reader& reader, const scope& context);
 /// element is allowed in this scope. The rule updates its own copy of `context` for the element's children.
 namespace rules {
 
-// application_rules.cpp
+// Defined in application_rules.cpp.
 void application(element_reader& reader, scope context);
 void node(element_reader& reader, scope context);
 void variable(element_reader& reader, scope context);
@@ -24,7 +24,7 @@ void parameter(element_reader& reader, scope context);
 void distribution(element_reader& reader, scope context);
 void directory(element_reader& reader, scope context);
 
-// server_rules.cpp
+// Defined in server_rules.cpp.
 void server(element_reader& reader, scope context);
 void service(element_reader& reader, scope context);
 void server_instance(element_reader& reader, scope context);
@@ -32,7 +32,7 @@ void service_instance(element_reader& reader, scope context);
 void option(element_reader& reader, scope context);
 void environment(element_reader& reader, scope context);
 
-// communicator_rules.cpp
+// Defined in communicator_rules.cpp.
 void adapter(element_reader& reader, scope context);
 void object(element_reader& reader, scope context);
 void log(element_reader& reader, scope context);

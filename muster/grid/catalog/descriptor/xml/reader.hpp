@@ -25,7 +25,8 @@ using file_source = std::function<result<source_file>(const std::string& path, s
 struct options {
   /// The `<target>` elements to read. Each entry is `name` or `application[.node[.server[.service]]].name`.
   std::vector<std::string> targets{};
-  /// These become variables of the application. A `<variable>` with the same name is ignored, even inside a `<node>`.
+  /// Variables to define in the application. They override a `<variable>` with the same name, even one inside a
+  /// `<node>`.
   std::map<std::string, std::string> variables{};
   /// Supplies the templates for `import-default-templates="true"`. Without this function the attribute has no effect.
   std::function<result<IceGrid::ApplicationDescriptor>()> default_templates{};

@@ -11,8 +11,9 @@
 namespace muster::descriptor::xml {
 namespace {
 
-/// The user may qualify a target's name: in `Shop.node1.debug`, the qualifier is `Shop.node1.`. That qualifier matches
-/// if `context` is inside node `node1` of application `Shop`. A qualifier may go on to name a server and a service.
+/// Whether the qualifier of a `<target>` name matches the current place. In `Shop.node1.debug`, the qualifier
+/// `Shop.node1.` matches inside node `node1` of application `Shop`. A qualifier may go on to name a server and a
+/// service.
 bool matches_qualifier(std::string_view qualifier, const scope& context) {
   constexpr std::string_view none;
   for (const std::string_view name :

@@ -59,7 +59,7 @@ class traversal {
   const file_source& read_file_;
   const options& read_options_;
   std::vector<open_file> open_files_;          ///< the stack of open files; each one includes the next
-  std::map<std::string, document> documents_;  ///< by `source_file::identity`, so that a file is parsed once
+  std::map<std::string, document> documents_;  ///< the parsed files by `source_file::identity`, so each is parsed once
   std::set<std::string> matched_targets_;
   std::size_t file_bytes_{};  ///< total size of the files; a file included twice counts twice
   std::size_t tree_bytes_{};  ///< approximate memory of the parsed elements, counted for each inclusion
