@@ -8,7 +8,7 @@
 
 namespace muster::arbiter {
 
-/// The record as a back end has read or written it. A default-constructed value stands for a missing record.
+/// The arbiter's record as a back end has read or written it. A default-constructed value stands for a missing record.
 struct stored_record {
   record content{};
   std::string precondition{};  ///< what the back end must send to replace exactly this version

@@ -11,12 +11,13 @@ namespace muster::arbiter {
 /// Executes a request at the first endpoint that answers. One thread calls it, and blocks meanwhile.
 class failover {
  public:
-  /// `settings` come from `complete_options`. There is one client for each endpoint.
+  /// `settings` must have its defaults filled in by `complete_options`. `clients` has one HTTP client for each
+  /// endpoint.
   failover(options settings, duration lease, std::vector<std::unique_ptr<http_client>> clients);
 
-  /// Executes the request. For the errors, see `connect`.
+  /// Reads or replaces the arbiter's record, trying each endpoint in turn. `connect` documents the errors.
   [[nodiscard]] result<record> call(const request& wanted);
-  /// The longest delay that an endpoint has asked for since this was last called, or zero.
+  /// Returns and resets the longest `Retry-After` delay that an endpoint has sent; zero if there was none.
   [[nodiscard]] duration take_retry_after();
   /// Makes the current and all later calls fail at once. Any thread may call this.
   void interrupt();

@@ -28,7 +28,8 @@ class json_response {
   [[nodiscard]] bool is_success() const noexcept { return status_ / 100 == 2; }
   /// True if the server has not executed the request.
   [[nodiscard]] bool is_refusal() const noexcept {
-    // etcd's gateway reports a call that was cancelled half-way as 408 or 499.
+    // Exclude 408 and 499: with these, etcd's gateway reports a call that was cancelled half-way and may have had an
+    // effect.
     return status_ / 100 == 4 && status_ != 408 && status_ != 499;
   }
   /// True if the server, or a proxy in front of it, has timed out or cannot serve at present.

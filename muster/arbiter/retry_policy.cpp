@@ -6,7 +6,7 @@ namespace muster::arbiter {
 namespace {
 
 constexpr duration backoff_min = std::chrono::milliseconds{500};
-// These limits keep the recovery short even with a long lease.
+// Upper limits for the delays and timeouts, so that a client recovers soon after an outage even if its lease is long.
 constexpr duration backoff_max = std::chrono::seconds{5};
 constexpr duration silence_limit_max = std::chrono::seconds{10};
 constexpr duration login_timeout_max = std::chrono::seconds{40};
@@ -27,8 +27,8 @@ void call_backoff::handle_failure(duration retry_after, instant now) noexcept {
   const duration requested = std::min(retry_after + jitter(retry_after / 4), lease_ * 2 / 3);
   next_call_at_ = now + std::max(backoff, requested);
   if (now < lease_end_) next_call_at_ = std::min(next_call_at_, lease_end_ - lease_ / 3);
-  // Limit the backoff to a third of the lease. After an outage of the arbiter, a host has only half a lease to show
-  // that it is alive (the roll call).
+  // Limit the backoff to a third of the lease. After an outage of the arbiter, a cluster node may have only half a
+  // lease to show that it is alive before another node evicts it.
   delay_ = std::min({std::max(2 * delay_, backoff_min), lease_ / 3, backoff_max});
 }
 

@@ -10,8 +10,8 @@
 // docs/reference/arbiters.md states the rules for users.
 namespace muster::arbiter {
 
-/// Exponential backoff for calls to the arbiter. It delays a call only after a failure, and never into the last third
-/// of the lease that the last answer granted.
+/// Exponential backoff for calls to the arbiter. It delays a call only after a failure. While the caller's lease is
+/// still valid, the delay ends before the lease's last third, which leaves time to renew it.
 class call_backoff {
  public:
   call_backoff(duration lease, std::uint64_t seed) noexcept : lease_{lease}, random_{seed} {}
@@ -40,8 +40,9 @@ class login_policy {
   login_policy(duration lease, duration timeout) noexcept;
 
   void handle_answer() noexcept { unanswered_since_.reset(); }
-  /// Records that a request with the token got no answer. Returns true if the token should be replaced. After a restore
-  /// from a backup, etcd does not reject a token that is newer than the backup, but lets the request hang.
+  /// Records that a request with the token got no answer. Returns true if the token should be replaced. Replacing it
+  /// can help because, after a restore from a backup, etcd does not reject a token that is newer than the backup, but
+  /// lets the request hang.
   [[nodiscard]] bool handle_no_answer(instant sent_at, instant now) noexcept;
   /// Records the end of a login. If it was sent and got no answer, `unanswered_for` is how long it waited; otherwise
   /// zero.

@@ -32,8 +32,8 @@ using owned_buffer = std::unique_ptr<BIO, openssl_deleter<BIO_free>>;
 constexpr std::size_t pem_bytes_max = std::size_t{1} << 20U;
 /// A new certificate is backdated by this time, so that it is valid at once even on a machine whose clock is behind.
 constexpr long clock_skew_s = 3600;
-/// Because of the backdating, `notBefore` is not the time of issue. That time is in the certificate's comment
-/// extension: this prefix, followed by milliseconds since the epoch.
+/// The prefix of the time of issue, in milliseconds since the epoch, in a certificate's comment extension. `notBefore`
+/// cannot give that time, because it is backdated.
 constexpr std::string_view time_comment_lead = "made_ms=";
 /// Marks a machine that may not run programs. It is the subject's title rather than an OU, because `IceSSL.TrustOnly`
 /// requires every OU of a subject to match.
@@ -78,8 +78,8 @@ std::vector<std::string> subject_values(const X509& certificate, int attribute) 
   return values;
 }
 
-/// Returns when the certificate was issued. Without the comment extension, falls back to `notBefore`. That time is
-/// earlier, so in case of doubt the certificate counts as revoked.
+/// Returns when the certificate was issued, as stated in its comment extension. Without that extension, returns the
+/// earlier time `notBefore`, so that in case of doubt the certificate counts as issued before a revocation.
 std::int64_t time_made_ms(const X509& certificate) {
   std::tm begin{};
   ASN1_TIME_to_tm(X509_get0_notBefore(&certificate), &begin);
@@ -88,7 +88,8 @@ std::int64_t time_made_ms(const X509& certificate) {
       static_cast<ASN1_IA5STRING*>(X509_get_ext_d2i(&certificate, NID_netscape_comment, nullptr, nullptr))};
   const auto text = comment ? std::string{comment->data, comment->data + comment->length} : "";
   if (!text.starts_with(time_comment_lead)) return begin_ms;
-  // Accept only a plausible time, because another CA may have copied the comment from a signing request.
+  // Accept the time of issue only if it is shortly after `notBefore`, because another CA may have copied the comment
+  // extension unchecked from a signing request.
   const auto made_ms = config::parse_integer(text.substr(time_comment_lead.size())).value_or(0);
   return made_ms >= begin_ms && made_ms <= begin_ms + (clock_skew_s + 1) * 1000 ? made_ms : begin_ms;
 }

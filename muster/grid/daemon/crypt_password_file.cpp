@@ -11,7 +11,8 @@
 namespace muster::os {
 namespace {
 
-/// Used as `decoy_hash_` if the file has no hash. The prefix $6$ selects SHA-512. No password matches it.
+/// The hash against which an unknown user's password is checked if the file has no hash. The prefix $6$ selects
+/// SHA-512. No password matches it.
 constexpr const char* placeholder_hash = "$6$muster$";
 
 std::vector<std::string_view> split_at_blanks(std::string_view line) {

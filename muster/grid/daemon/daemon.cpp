@@ -134,7 +134,7 @@ result<daemon_link> daemonise(const daemon_options& options) {
   file_descriptor from_daemon{pipe_ends[0]};
   startup start{options, file_descriptor{pipe_ends[1]}};
 
-  std::fflush(nullptr);  // Otherwise each process would print the buffered text.
+  std::fflush(nullptr);  // flush before the fork, or each process would print the buffered text
   const pid_t child = ::fork();
   if (child < 0) return fail(errc::unavailable, "--daemon: cannot create a process: {}", system_message(errno));
   if (child > 0) {

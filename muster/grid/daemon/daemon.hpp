@@ -26,20 +26,21 @@ class daemon_link {
  public:
   daemon_link(daemon_link&& other) noexcept = default;
   daemon_link& operator=(daemon_link&&) = delete;
-  /// Removes the pid file if it is empty or names this daemon. If `ready` was not called, the command exits with
-  /// status 1.
+  /// Removes the pid file if it is empty or names this daemon. If `ready` was not called, the waiting foreground
+  /// process exits with status 1.
   ~daemon_link();
 
   /// Writes this process's id to the pid file. If the file names a running process, the write is deferred until
   /// `ready`. A failed start thus does not overwrite the id of a running daemon.
   [[nodiscard]] result<void> write_pid();
 
-  /// Reports that the daemon has started successfully, so the command exits with status 0. From then on standard output
-  /// and error are discarded, except with `keeps_file_descriptors` or if they are redirected to a file.
+  /// Reports that the daemon has started successfully, so the waiting foreground process exits with status 0. From then
+  /// on standard output and error are discarded, except with `keeps_file_descriptors` or if they are redirected to a
+  /// file.
   void ready();
 
-  /// Reports that the start has failed and that the daemon has printed the reason. The command prints `note`, unless it
-  /// is empty, and exits with status 1.
+  /// Reports that the start has failed and that the daemon has printed the reason. The waiting foreground process
+  /// prints `note`, unless it is empty, and exits with status 1.
   void report_failed_start(const std::string& note = {});
 
  private:

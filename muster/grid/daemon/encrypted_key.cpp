@@ -17,12 +17,13 @@ std::string value_of(const config::property_map& properties, std::string_view na
 }
 
 bool has_terminal() {
-  // OpenSSL also uses /dev/tty to ask for a password.
+  // Test /dev/tty, because that is where OpenSSL asks for a password.
   const file_descriptor terminal{::open("/dev/tty", O_RDWR | O_CLOEXEC | O_NOCTTY)};
   return static_cast<bool>(terminal);
 }
 
-// The first marker is from RFC 7468, section 11. The second, older marker is from RFC 1421, section 4.6.1.1.
+// Whether the PEM text has an encrypted key, in the format of RFC 7468, section 11, or the older one of RFC 1421,
+// section 4.6.1.1.
 bool is_encrypted(std::string_view pem) {
   return pem.find("-----BEGIN ENCRYPTED PRIVATE KEY-----") != std::string_view::npos ||
          pem.find("Proc-Type: 4,ENCRYPTED") != std::string_view::npos;

@@ -70,7 +70,7 @@ class log_file_sink final : public spdlog::sinks::base_sink<std::mutex> {
   }
 
   log_file file_;
-  bool last_make_room_succeeded_{true};  ///< used to log only the first of successive failures
+  bool last_make_room_succeeded_{true};  ///< so that repeated failures to archive the file are logged only once
 };
 
 result<spdlog::sink_ptr> file_sink(const std::string& file, log_file::limits bounds) {

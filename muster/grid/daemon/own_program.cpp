@@ -27,7 +27,8 @@ namespace {
 
 constexpr const char* successor_variable = "MUSTER_IS_SUCCESSOR";
 constexpr const char* trial_variable = "MUSTER_IS_ON_TRIAL";
-/// Tells a trial run the ports on which its parent listens, separated by spaces.
+/// The environment variable in which a daemon passes its listening ports, separated by spaces, to the trial run before
+/// a reload.
 constexpr const char* ports_variable = "MUSTER_PARENT_PORTS";
 constexpr const char* certificate_variable = "MUSTER_PARENT_CERTIFICATE_IS_UNUSABLE";
 constexpr std::chrono::seconds trial_time_max{20};
@@ -136,8 +137,8 @@ result<std::string> own_program::ask(question asked, bool has_unusable_certifica
 error own_program::replace(passed_sockets sockets) const {
   // Set close-on-exec on all file descriptors, because Ice does not set it on its sockets.
   for (const int fd : own_file_descriptors()) ::fcntl(fd, F_SETFD, FD_CLOEXEC);
-  // The new program starts with the original limit of open files. Move the sockets to higher descriptors, so that the
-  // low ones are free for it.
+  // Move the sockets to high file descriptors. The new program starts with the original limit of open files, and needs
+  // free descriptors below that limit.
   sockets.keep_open(static_cast<int>(std::min<rlim_t>(open_files_.rlim_cur, FD_SETSIZE)));
   std::fflush(nullptr);
   std::error_code ignored;

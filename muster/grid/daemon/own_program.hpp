@@ -30,10 +30,12 @@ class own_program {
   /// constructor.
   [[nodiscard]] static bool has_predecessor();
 
-  /// In a trial run: the TCP ports on which the parent listens. Unset if the parent is release 0.4.0.
+  /// In a trial run before a reload: the TCP ports on which the running daemon listens. Unset if that daemon is release
+  /// 0.4.0.
   [[nodiscard]] static std::optional<std::set<std::uint16_t>> ports_of_parent();
 
-  /// In a trial run: whether the parent's certificate is unusable. Unset if the parent is older than release 0.8.0.
+  /// In a trial run before a reload: whether the running daemon's certificate is unusable. Unset if that daemon is
+  /// older than release 0.8.0.
   [[nodiscard]] static std::optional<bool> has_parent_unusable_certificate();
 
   enum class question : std::uint8_t {

@@ -72,7 +72,7 @@ void port_watch::examine(int fd, const std::shared_ptr<port_budget>& budget) {
   socklen_t size = sizeof counters;
   int unread_bytes = 0;
   if (::getsockopt(fd, IPPROTO_TCP, TCP_INFO, &counters, &size) != 0 || ::ioctl(fd, FIONREAD, &unread_bytes) != 0) {
-    return;  // FIONREAD fails for a listening socket
+    return;  // skips listening sockets, for which FIONREAD fails
   }
   const auto number = socket_number_of(fd);
   auto& one = connections_[number];

@@ -73,7 +73,7 @@ struct revocation_gate::state {
 
 namespace {
 
-// Stored in OpenSSL's `ex_data` of the context, and of each watched connection.
+// Lets OpenSSL's callbacks find the gate. It is stored in the `ex_data` of the context and of each watched connection.
 using gate_pointer = std::shared_ptr<revocation_gate::state>;
 
 void release_gate(void* owner, void* stored, CRYPTO_EX_DATA*, int, long, void*) {
@@ -127,7 +127,8 @@ void watch_after_handshake(const SSL* connection) {
 
 /// Handles a peer's alert that this machine's certificate is revoked. Ice reports it only as an "SSL protocol error".
 void note_own_refusal(const SSL& connection) {
-  constexpr std::chrono::seconds refusal_memory{15};  // longer than a daemon's retry interval
+  // How long this machine counts as revoked after an alert. This exceeds a daemon's retry interval.
+  constexpr std::chrono::seconds refusal_memory{15};
   auto& gate = *gate_of(connection);
   const std::lock_guard lock{gate.mutex};
   // Any peer can send an alert, so believe it only if the peer's certificate has the role `server`.

@@ -20,7 +20,7 @@ class revocation_gate {
   /// Replaces the list of revocations. Once this returns, connections with a revoked certificate can send nothing more,
   /// and new ones are rejected.
   void set(const trust::revocations& list) const;
-  /// Whether a server has refused this machine's own certificate as revoked within the last seconds.
+  /// Whether a server agent has rejected this machine's certificate as revoked within the last 15 seconds.
   [[nodiscard]] bool is_refused() const;
 
   struct state;

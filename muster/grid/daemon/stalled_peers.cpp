@@ -27,8 +27,8 @@ stalled_peers::stalled_peers() {
 }
 
 void stalled_peers::break_connections() {
-  // Scan all file descriptors, because Ice gives no access to its sockets. Ice's own close timeout does not apply to a
-  // write that has begun.
+  // Shut the stalled sockets down directly, because Ice's close timeout does not apply to a write that has begun. Ice
+  // gives no access to its sockets, so scan all file descriptors.
   for (const int fd : own_file_descriptors()) {
     if (has_unacknowledged_bytes(fd)) ::shutdown(fd, SHUT_RDWR);
   }

@@ -20,22 +20,22 @@ struct options {
   std::string name;                      ///< unique among the replicas; not empty
   replication::role role{role::master};  ///< the role at startup, unless the database has an `appointment`
   bytes endpoints;                       ///< how others reach this replica, encoded by the registry
-  /// Turns encoded endpoints into text for log messages. A replica's name alone is ambiguous there, because an old
-  /// master and its successor have the same name. If this function is not set, the messages omit the endpoints.
+  /// Turns encoded endpoints into text for log messages. The messages show endpoints because an old master and its
+  /// successor may have the same name. If this function is not set, the messages omit the endpoints.
   std::function<std::string(byte_view endpoints)> format_endpoints;
   /// --force: a master starts even if other replicas have a higher term or more changes. It begins a term above all
   /// known terms. A *term* is the numbered period in which one master writes the database.
   bool force{false};
   /// --initdb-from-replica: before anything else, replace the database with a copy from the replica of this name.
   std::optional<std::string> initdb_from_replica;
-  /// The special replica name that makes a replica the master by configuration; empty if there is none. In
-  /// `initdb_from_replica` it means the current master. A replica with this name starts as a slave if a replica with
-  /// another name has replaced it.
+  /// The reserved replica name that configures a replica as the master; empty if there is none. As the value of
+  /// `initdb_from_replica`, this name means the current master. A replica with this name still starts as a slave if a
+  /// master with another name has replaced it.
   std::string master_name{};
   /// If set, `role` applies only while the database is empty. Afterwards the replica starts in its last role.
   bool keeps_role{false};
-  /// --readonly: a master that accepts no changes and no slaves. Other replicas may still copy its database. Starting
-  /// in this mode begins no term. If the replica last ran as a slave, its database stays marked as a slave's.
+  /// --readonly: a master that accepts no changes and no slaves. Other replicas may still copy its database. A start in
+  /// this mode stores neither a new term nor the master role in an existing database.
   bool read_only{false};
   /// The master accepts changes only while at least this many slaves are *active* (caught up).
   std::size_t active_slaves_min{0};
@@ -43,13 +43,15 @@ struct options {
   /// `role`.
   bool has_arbiter{false};
   /// The configured endpoints of the grid's replicas. An empty replica creates a grid only after each of them has
-  /// answered. If the list is not empty, `replica::handle_locators` supplies the resolved addresses to use instead.
+  /// answered. Once their host names are resolved, the addresses passed to `replica::handle_locators` replace them.
   std::vector<std::string> locators{};
   /// Text to append when a message advises deleting the arbiter's record, such as " with `etcdctl del /muster/grid`".
   std::string record_removal{};
-  /// Returns whether a replica's encoded endpoints report a nearly full disk. Optional, and used only with an arbiter.
+  /// Returns whether a replica's disk is nearly full, which the replica publishes along with its encoded endpoints.
+  /// Optional, and used only with an arbiter.
   std::function<bool(byte_view endpoints)> is_short_of_room;
-  /// Returns whether a replica's encoded endpoints show that its release is too old for the `rejoin` message. Optional.
+  /// Returns whether a replica's release is too old to understand the `rejoin` message. The replica publishes its
+  /// release along with its encoded endpoints. Optional.
   std::function<bool(byte_view endpoints)> cannot_rejoin{};
   version_range versions{supported_versions};
   /// If set, an empty replica waits for a master or for `replica::handle_bootstrap`. Used only without an arbiter.
@@ -69,7 +71,7 @@ struct options {
   duration startup_check_timeout{std::chrono::seconds{2}};
   /// How long a slave that searches for a master waits for the answers of other replicas.
   duration discovery_timeout{std::chrono::seconds{2}};
-  /// After a suitable master has answered, how long the slave waits for one with a higher term.
+  /// After a searching slave has found a master, how long it still waits for a master with a higher term to answer.
   duration discovery_grace{std::chrono::milliseconds{200}};
   /// A starting slave serves only once it has caught up, so that it never answers "not found" for an acknowledged
   /// change. These timeouts limit its wait for a master's answer, and then for the catch-up.
@@ -98,8 +100,8 @@ struct options {
   duration retry_delay_max{std::chrono::seconds{5}};
   /// How often a master announces itself to other replicas and looks for other masters.
   duration announce_interval{std::chrono::seconds{10}};
-  /// How long to wait for a commit before storing `history::acknowledged` and `history::replicated` in a write of their
-  /// own. Usually these two serials are stored with the next commit.
+  /// How long new values of `history::acknowledged` and `history::replicated` may stay only in memory. Usually the next
+  /// commit stores them. If there is no commit within this time, a separate write does.
   duration idle_flush_delay{std::chrono::seconds{1}};
 
   /// The master commits changes in batches. It delays a batch for at most this long while slaves have not acknowledged
@@ -111,10 +113,11 @@ struct options {
 
   // Size limits.
 
-  std::size_t batch_changes_max{1024};                     ///< changes in one commit
+  std::size_t batch_changes_max{1024};                     ///< the maximum number of changes in one commit
   std::size_t message_bytes_max{std::size_t{256} * 1024};  ///< approximate size of a message, and of a snapshot chunk
   std::size_t snapshot_window_chunks{4};                   ///< unacknowledged chunks in flight to one slave
-  std::size_t proposals_max{8192};  ///< unanswered changes; the master refuses more with `limit_exceeded`
+  /// The maximum number of unanswered changes. The master rejects further ones with `limit_exceeded`.
+  std::size_t proposals_max{8192};
   std::size_t proposal_bytes_max{std::size_t{32} * 1024 * 1024};  ///< total size of unanswered changes
   std::size_t log_entries_max{10'000};                            ///< changes kept for slaves that reconnect
   std::size_t log_bytes_max{std::size_t{4} * 1024 * 1024};

@@ -64,7 +64,7 @@ enum class event_kind : std::uint8_t {
   master_serving,      ///< this replica serves as master
   term_begun,          ///< a new term begins, after a promotion, with a new database or because of --force
   startup_unanswered,  ///< a known replica did not answer the starting master's `describe`
-  start_forced,        ///< the master starts only because of --force; `event::message` says what was overridden
+  start_forced,        ///< --force has overridden a reason to refuse the master's start; the message gives it
   start_refused,       ///< the process must exit; the message says why and what to do
   stepped_down,        ///< this master accepts no more changes
   other_master_seen,   ///< this master has met a master of another database, or is read-only and has met any master
@@ -79,20 +79,20 @@ enum class event_kind : std::uint8_t {
   slave_caught_up,     ///< the slave is active
   master_lost,         ///< the session with the master has ended
   refused_by_master,   ///< the master refused the slave, which continues to serve its copy
-  refused_master,      ///< the slave refused a master: another database, a lower term, or a split brain
+  refused_master,      ///< the slave refused a master because of a different database, a lower term or a split brain
   snapshot_installed,  ///< the slave serves a new copy; `event::serial` is the snapshot's last change
   apply_failed,        ///< the slave cannot apply a change or a snapshot, and starts to catch up again
   tail_saved,          ///< a diverged tail was saved; the message names the file
   tail_not_saved,      ///< a diverged tail was not saved: it is not in the log any more, or the file cannot be written
   // Events of both masters and slaves:
-  became_slave,     ///< this replica has handed over, or has found that it may not be master
-  data_differs,     ///< see `divergence_reports`
+  became_slave,     ///< this replica gave up the master role in a switchover, or found that it must not be master
+  data_differs,     ///< another replica's data or role conflicts with this replica's; see `divergence_reports`
   storage_refused,  ///< a commit failed and changed nothing
   storage_failed,   ///< the store has failed, so the process must exit
   // Events that occur only with an arbiter:
   took_over,         ///< this replica has become the master; the message gives the reason
   record_changed,    ///< the arbiter's list of replicas has changed, or automatic failover was paused or resumed
-  takeover_trouble,  ///< the arbiter fails, or an operator must decide
+  takeover_trouble,  ///< automatic failover is blocked, because the arbiter fails or an operator must decide
 };
 
 [[nodiscard]] std::string_view to_string(event_kind value) noexcept;
@@ -102,13 +102,13 @@ struct event {
   event_kind kind{};
   std::string replica;         ///< the replica that the event is about; may be empty
   replication::serial serial;  ///< this replica's last change at that moment
-  std::string message;         ///< understandable without the other fields
+  std::string message;         ///< a full explanation, which is understandable without the other fields
   std::optional<refusal> reason{};
 };
 
 /// The effects that the driver must perform, preferably in the order of the members. Any order is safe, because effects
-/// that must follow a commit appear only after `handle_committed`. If the driver sends `messages` before it commits
-/// `persist`, the slaves store one batch of changes while the master commits the next.
+/// that must follow a commit appear only after `handle_committed`. The members' order is faster: if `messages` are sent
+/// before `persist` is committed, the slaves store one batch of changes while the master commits the next.
 struct ready {
   std::vector<outgoing> messages;
   std::vector<completion> completions;
@@ -121,7 +121,7 @@ struct ready {
   /// A request to send to the arbiter. Pass the answer to `handle_arbiter_answer`; no further request comes before
   /// that.
   std::optional<arbiter::request> arbiter_call;
-  /// Write this file, and pass the outcome to `handle_tail_saved`. The next `tail` comes only after that.
+  /// Dropped changes to save in a file. Pass the outcome to `handle_tail_saved`; the next `tail` comes only after that.
   std::optional<save_tail> tail;
   /// If set, back up the whole database and pass the backup's directory to `handle_tail_saved`. Never set together with
   /// `tail`.

@@ -46,14 +46,15 @@ class replica::state {
 
   /// Advances the commands and the current state until nothing is left to do. Runs after each input.
   void advance(instant now) {
-    // The pause command goes first. Otherwise the current state's calls would keep a slow arbiter busy, and starve it.
+    // Advance the command that pauses failover first. Only one call to the arbiter runs at a time, so with a slow
+    // arbiter the state's regular calls would starve that command.
     pause.advance(now);
     shared.operation.expire(now);
     machine.settle(now);
     do {
       if (machine.is_halted()) return interrupt_commands();
-      // Check for a rejoin before the state advances, because the state may begin another write and would then not be
-      // idle.
+      // Advance a rejoin before the current state. A rejoin begins its copy only while no write is in progress, and the
+      // state may begin another write.
       if (const auto source = rejoins.advance(machine.is_idle(), now)) {
         begin_copy(to::copying::purpose::rejoin, *source, "rejoins the grid", now);
       }
@@ -132,7 +133,7 @@ class replica::state {
   }
   void dispatch(peer_id /*from*/, const auto& /*only_for_the_state*/, instant /*now*/) {}
 
-  /// Passes on what a replica says about itself, such as that it is the master in a higher term.
+  /// Passes another replica's description of itself to each component that tracks other replicas.
   void observe(const self_description& other, instant now) {
     if (other.incarnation == shared.incarnation) return;  // the message came from this process itself
     if (shared.options.has_arbiter && !is_stray_copy(other, shared.describe_self())) arbiter.observe(other);
@@ -150,8 +151,8 @@ class replica::state {
   /// Stores the metadata that is only in memory so far, such as `history::acknowledged`.
   void flush() { shared.begin_write(write_purpose::flush, shared.journal.begin_meta(shared.journal.meta())); }
 
-  /// When to flush. Only a leading, following or deposed replica flushes. The other states write their own metadata,
-  /// and need the store to be free for that.
+  /// When to store the metadata that has changed only in memory. Only a leading, following or deposed replica does so.
+  /// The other states write their own metadata, and need the store to be free for that.
   [[nodiscard]] instant flush_due() {
     const bool may_flush = own_leader() != nullptr || own_follower() != nullptr || machine.in<deposed>() != nullptr;
     return may_flush ? shared.journal.flush_due() : instant_never;
@@ -201,7 +202,7 @@ class replica::state {
   instant last_input_time{};
   /// Requests before this time may have arrived while this master was suspended.
   instant backlog_ends_at{instant::min()};
-  bool awaits_bootstrap{false};  ///< see `replica::awaits_founding`
+  bool awaits_bootstrap{false};  ///< this empty replica waits for a grid to be created
 
  private:
   /// Begins a resync, which replaces the database with a copy from `source`. A busy replica skips it, because the
@@ -307,8 +308,8 @@ void replica::handle_message(peer_id from, message received, instant now) {
   auto* const master = state_->machine.in<leading>();
   const auto* const sender = claimed_sender(received);
   if (master != nullptr && sender != nullptr) master->orders().observe(from, *sender);
-  // Observe the sender before the slave backs off. In the other order, the slave would mistake the master that rejected
-  // it for a newly found one, and retry without a pause.
+  // Process the sender's description before its refusal, which makes the slave back off. In the other order, the slave
+  // would mistake the master that refused it for a newly found one, and retry without a pause.
   if (const auto* denied = std::get_if<refused>(&received)) state_->observe(denied->from, now);
   state_->machine.active().handle_message(from, received, now);
   std::visit([&](const auto& content) { state_->dispatch(from, content, now); }, received);
@@ -380,7 +381,7 @@ void replica::set_digest(std::optional<std::uint64_t> digest) noexcept { state_-
 void replica::handle_committed(const result<void>& outcome, instant now) {
   const bool is_running = state_->begin_input(now);
   const write_purpose purpose = state_->shared.end_write(outcome, now);
-  // A halted replica takes no new role, but its published data must still match its disk.
+  // A halted replica ignores a committed role. It still handles committed data, so that readers see what is on disk.
   if (purpose == write_purpose::data || (purpose == write_purpose::role && is_running)) {
     state_->machine.writer().handle_committed(purpose, outcome, now);
   }
@@ -449,7 +450,8 @@ bool replica::accepts_changes() const noexcept {
   return current_phase() == phase::serving && !state_->machine.condition();
 }
 bool replica::can_acknowledge(instant now) const {
-  // Only a successful change shows that the disk has space again, so callers must be let through now and then.
+  // Ignore a rejected write after this time, so that callers try again. Only a successful change can show that the disk
+  // has space again.
   constexpr duration refusal_memory = std::chrono::seconds{10};
   const auto& shared = state_->shared;
   return accepts_changes() && state_->shipper.active_count() >= shared.options.active_slaves_min &&

@@ -26,7 +26,7 @@ namespace muster::replication {
 struct stored_state {
   std::optional<bytes> meta;
   std::vector<log_entry> log;
-  std::optional<std::uint64_t> digest{};  ///< see `store::digest`
+  std::optional<std::uint64_t> digest{};  ///< the sum of the checksums of all rows; see `store::digest`
 };
 
 /// The replication core of one replica process: a sans-IO object that only one thread uses.
@@ -67,8 +67,9 @@ class replica {
 
   // Operator commands. A command that conflicts with a running command fails with `conflict`; see states/commands.hpp.
 
-  /// Makes `successor` the master, and completes once it serves. A master hands over to that active slave. A slave
-  /// without a master promotes only itself, after the checks of a start; for `force`, see `options::force`.
+  /// Makes `successor` the master, and completes once it serves. On a master this is a switchover, so `successor` must
+  /// be an active slave. A slave without a master can promote only itself, and first runs the same checks as a starting
+  /// master. `force` overrides these checks, like `options::force`.
   void handle_promotion(ticket id, const std::string& successor, bool force, instant now);
   /// Makes this empty replica the master of a new grid. Fails with `conflict` if any replica has data or is also
   /// bootstrapping. Without `force`, it also fails if one of `options::locators` does not answer.
@@ -84,7 +85,7 @@ class replica {
   void handle_message(peer_id from, message received, instant now);
   /// The connection is gone; no message in either direction will arrive any more.
   void handle_peer_gone(peer_id peer, instant now);
-  /// Tells the replica the current value of `store::digest`. Call it just before `handle_committed`.
+  /// Passes in the store's current checksum over all rows (`store::digest`). Call it just before `handle_committed`.
   void set_digest(std::optional<std::uint64_t> digest) noexcept;
   /// The outcome of the last `ready::persist`.
   void handle_committed(const result<void>& outcome, instant now);
@@ -96,16 +97,16 @@ class replica {
   void handle_discovery_complete(std::uint64_t round, instant now);
   /// Reports the addresses to which `options::locators` resolved in the search with this `round` number.
   void handle_locators(std::vector<std::string> addresses, std::uint64_t round);
-  /// Reports how the search of this `round` has ended for one peer. `answered` means that the peer is this replica
-  /// itself, or that its answer was already passed to `handle_message`.
+  /// Reports whether the search for replicas with this `round` number has reached one peer. Report `reach::answered`
+  /// only after passing the peer's answer to `handle_message`, or if the peer is this replica itself.
   void handle_contact(const contact& outcome, std::uint64_t round);
   /// Removes an entry of `known_replicas`, because its address now belongs to another grid.
   void forget_replica(const replica_info& known, instant now);
   /// This replica's endpoints have changed, or have just become known. The replica announces them immediately.
   void handle_endpoints(bytes endpoints, instant now);
-  /// Called when the client endpoints have opened. Other replicas may know only these endpoints, so two masters that
-  /// start together can miss each other until now. Each therefore searches now, and again before it accepts its first
-  /// change.
+  /// Called when the client endpoints have opened. A master then searches for other masters, and again before it
+  /// accepts its first change. Two masters that start together may have missed each other so far, because each may know
+  /// only the other's client endpoints.
   void handle_listening(instant now);
   /// Reports that a node has seen a later term than this master's. Passing no `evidence` clears the report. A node's
   /// report is not enough to depose a master, so the master only searches for its successor, and `is_outdated` returns
@@ -123,7 +124,7 @@ class replica {
 
   [[nodiscard]] role own_role() const noexcept;
   [[nodiscard]] phase current_phase() const noexcept;
-  /// The terms and the last serial of the durable and published state.
+  /// The terms and the last serial of the data that is on disk and visible to readers.
   [[nodiscard]] const replication::history& history() const noexcept;
   [[nodiscard]] const durable_meta& meta() const noexcept;
   /// Whether this replica has data to serve. A slave opens its client endpoints only then. A serving master always has
@@ -144,7 +145,7 @@ class replica {
   /// Whether this replica waits for a bootstrap: it is empty, the arbiter (if any) has no record, and no replica with
   /// data has been seen. The replica must stay reachable meanwhile, so that the others can learn that it is empty.
   [[nodiscard]] bool awaits_founding() const noexcept;
-  /// See `process_memory::last_contact`.
+  /// When a master last counted this replica as an active slave.
   [[nodiscard]] instant last_contact() const noexcept;
   /// Whether there are queued proposals, whose effects the published state does not show yet.
   [[nodiscard]] bool has_queued_proposals() const noexcept;
@@ -162,10 +163,10 @@ class replica {
   [[nodiscard]] std::optional<peer_id> slave_peer(std::string_view name) const;
   /// On a master: the replicas that it has recently refused as slaves, as a map from replica name to reason.
   [[nodiscard]] std::map<std::string, std::string> recent_refusals(instant now) const;
-  /// See `divergence_reports::current`.
+  /// The replicas whose data or role conflicts with this replica's, as a map from replica name to explanation.
   [[nodiscard]] std::map<std::string, std::string> open_disputes(instant now) const;
-  /// Whether this process started as master on a restored or copied database, or the database has not changed since
-  /// such a start.
+  /// Whether the database was recently restored or copied. That is so if this process became master on such a database,
+  /// or if an earlier process did and no change has been made since.
   [[nodiscard]] bool is_just_restored() const;
   /// Whether the store has refused the last change, usually because the disk is full.
   [[nodiscard]] bool has_storage_trouble() const noexcept;

@@ -12,8 +12,8 @@
 
 namespace muster::replication {
 
-/// An immutable state that is read in chunks. It shares its structure with the live state, so it costs little memory
-/// and blocks nothing. In particular, it keeps no read transaction of the store open.
+/// An immutable snapshot of the replicated state, which is read in chunks. It shares its structure with the live state,
+/// so it costs little memory and blocks nothing. In particular, it keeps no read transaction of the store open.
 class snapshot_source {
  public:
   virtual ~snapshot_source() = default;

@@ -38,7 +38,7 @@ struct status {
       unasked{};  ///< the known replicas that did not answer during this replica's last promotion or start
   std::optional<grid_record> record{};  ///< the arbiter's last answer; nothing while it is unreachable
   std::vector<std::string>
-      in_sync{};  ///< the replicas that `record` lists, unless they are known to be refused or behind
+      in_sync{};  ///< the replicas that `record` lists as in sync, except those known to be refused or behind
 };
 
 }  // namespace muster::replication

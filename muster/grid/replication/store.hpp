@@ -39,7 +39,8 @@ struct commit {
     /// `log_append`, erases log entries below `log_trim_below`, and sets `meta`. All fields but `meta` may be empty. If
     /// the store is short of space, it may also erase the log entries below `log_needed_from`.
     changes,
-    /// Adds `rows` to the replacement. This need not be durable. `meta` and the log fields are not used.
+    /// Adds `rows` to the replacement database, which is being built from a snapshot. The write need not be durable.
+    /// `meta` and the log fields are not used.
     replacement_rows,
     /// Adds `rows` to the replacement. Then one transaction, which is durable on return, makes the replacement
     /// the live copy, sets `meta`, and stores `log_append` as the whole log. The old copy and its log are removed.
@@ -47,7 +48,7 @@ struct commit {
   };
 
   kind operation{kind::changes};
-  /// In a replacement step: first drop the rows of an earlier, unfinished replacement.
+  /// Set in the first write of a snapshot. The store then drops any rows left from an earlier, unfinished snapshot.
   bool replacement_begins{false};
   std::vector<row_write> rows;
   std::vector<log_entry> log_append;
@@ -60,7 +61,7 @@ struct commit {
 class load_visitor {
  public:
   virtual ~load_visitor() = default;
-  /// Not called for a new store.
+  /// Receives the encoded metadata. Not called for a new store, which has none.
   [[nodiscard]] virtual result<void> meta(byte_view content) = 0;
   [[nodiscard]] virtual result<void> row(std::uint8_t table, std::uint64_t key, byte_view value) = 0;
   [[nodiscard]] virtual result<void> log(serial number, byte_view change) = 0;
@@ -72,7 +73,7 @@ class store {
  public:
   virtual ~store() = default;
 
-  /// Performs one step. Errors:
+  /// Performs one atomic write (a step). Errors:
   /// - `io_error`: the state of the store is unknown, and the process must exit;
   /// - any other, usually `storage_full`: nothing has changed, and later steps may succeed. If a replacement step
   ///   fails, the unfinished replacement is lost. The caller must then start again with `replacement_begins`.
@@ -82,7 +83,7 @@ class store {
   /// it.
   [[nodiscard]] virtual result<void> load(load_visitor& visitor) = 0;
 
-  /// The sum of `row_checksum` over the live copy's rows, if the store keeps it.
+  /// The sum of `row_checksum` over all rows of the current database. Nothing if the store does not track that sum.
   [[nodiscard]] virtual std::optional<std::uint64_t> digest() const { return std::nullopt; }
 };
 

@@ -16,7 +16,7 @@ namespace {
 namespace http = boost::beast::http;
 
 constexpr std::size_t header_read_bytes = 1024;
-// Kept below 64 KiB, because Beast throws if it gets a trailer of that size.
+// The size of one read of a request's body. It is below 64 KiB, because Beast throws if it gets a trailer of that size.
 constexpr std::size_t body_read_bytes = std::size_t{32} << 10U;
 constexpr std::size_t bytes_per_second_min = std::size_t{256} << 10U;
 constexpr std::size_t backlog_events_max = 256;
@@ -170,7 +170,7 @@ void http_connection::read_request() {
 
 void http_connection::parse() {
   const auto is_complete = [this] { return phase_ == phase::header ? parser_->is_header_done() : parser_->is_done(); };
-  // Some clients send an empty line after a body (RFC 9112, section 2.2).
+  // Skip empty lines before a request, because some clients send one after the previous body (RFC 9112, section 2.2).
   if (!parser_->got_some()) input_.consume(std::min(unparsed().find_first_not_of("\r\n"), input_.size()));
   boost::system::error_code failure;
   while (!failure && !is_complete() && input_.size() != 0) {

@@ -96,7 +96,8 @@ class http_connection : public std::enable_shared_from_this<http_connection> {
 
   pool& pool_;
   http_socket socket_;
-  boost::asio::steady_timer timer_;  ///< may fire before `deadline_`, which saves resetting it for each request
+  /// Enforces `deadline_`. It may fire early, because it is not reset for each request.
+  boost::asio::steady_timer timer_;
   time_point deadline_{time_point::max()};
   std::string address_;
   bool is_from_loopback_{false};
@@ -106,7 +107,7 @@ class http_connection : public std::enable_shared_from_this<http_connection> {
   std::function<void(std::string)> use_body_;
   port_budget::share body_share_;
   std::size_t parsed_bytes_{0};
-  /// A read into `input_` is pending. It stays pending even if the budget evicts the request.
+  /// A read into `input_` is pending. It stays pending even if the request is dropped to free memory.
   bool is_reading_{false};
   bool keeps_open_{false};
   bool has_had_request_{false};

@@ -13,7 +13,7 @@ namespace muster::os {
 struct http_request {
   std::string method;  ///< HEAD arrives as GET, and the server leaves the response's body out
   std::string target;
-  /// The names are in lower case. The values of a repeated header are joined with commas.
+  /// The request's headers, by lower-case name. The values of a repeated header are joined with commas.
   std::map<std::string, std::string, std::less<>> headers;
   std::string address;  ///< the client's IP address, without the port
   bool is_from_loopback{false};

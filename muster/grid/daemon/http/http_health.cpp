@@ -11,7 +11,7 @@ namespace {
 
 boost::json::value text_or_null(const std::string& text) {
   if (text.empty()) return nullptr;
-  return boost::json::value(escape_invalid_utf8(text));  // Braces would make a list with one string.
+  return boost::json::value(escape_invalid_utf8(text));  // not braces, which would make a JSON array
 }
 
 }  // namespace

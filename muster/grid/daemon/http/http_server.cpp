@@ -157,7 +157,7 @@ class http_server::loop {
     }
     const auto tls = std::make_shared<asio::ssl::context>(asio::ssl::context::tls_server);
     if (auto copied = copy_certificate(certificate, tls->native_handle()); !copied) return copied;
-    // OpenSSL counts references, so the previous context lives as long as its connections.
+    // Replacing the TLS context is safe for open connections, because each holds a reference to the previous one.
     inbox_->post([this, tls] { pool_.tls = std::move(*tls); });
     return {};
   }
@@ -211,14 +211,15 @@ class http_server::loop {
   }
 
   void on_accepted(error_code ec, tcp::socket socket) {
-    // `stop` closes the acceptor. Checking `ec` is not enough: if the accept or the retry timer had already completed,
-    // `stop` could not cancel it.
+    // Stop accepting if the acceptor was closed. `ec` does not always show that, because closing cannot cancel an
+    // accept or a retry timer that has already completed.
     if (!acceptor_.is_open()) {
       if (!ec && pool_.handed_over) start_connection(std::move(socket));
       return;
     }
     if (ec) {
-      // Most likely the process has no free file descriptors. An immediate retry would only waste CPU time.
+      // Wait before accepting again. The process has most likely run out of file descriptors, so an immediate retry
+      // would only waste CPU time.
       constexpr std::chrono::milliseconds pause{100};
       retry_timer_.expires_after(pause);
       retry_timer_.async_wait([this](error_code wait_error) {

@@ -32,7 +32,8 @@ struct http_options {
   ssl_ctx_st* certificate{nullptr};
   passed_sockets* inherited{nullptr};  ///< sockets from before a reload; the server adopts those for its address
   full_port_log log{};
-  /// The server lowers this limit to three quarters of the process's hard limit of open files, if that is less.
+  /// The maximum number of open connections. The server lowers it to three quarters of the process's hard limit of open
+  /// files, if that is less.
   std::size_t connections_max{16'384};
   std::size_t header_bytes_max{8192};
   std::size_t body_bytes_max{std::size_t{16} << 20U};

@@ -83,7 +83,7 @@ class check_attempt : public std::enable_shared_from_this<check_attempt> {
   static constexpr std::size_t body_bytes_max = 1024 * 1024;
 
   /// Reports a failed DNS lookup. The resolver does not say whether it ran out of file descriptors, so this function
-  /// tries to open a socket.
+  /// finds that out by trying to open a socket.
   void fail_lookup(const error& cause) {
     if (const file_descriptor trial{::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0)}; !trial) {
       resource_error_ = resource_error_of(errno);
@@ -103,7 +103,8 @@ class check_attempt : public std::enable_shared_from_this<check_attempt> {
     if (has_other_name) divert_to(authority, transfer);
     transfer.set_addresses(addresses);
     transfer.set(CURLOPT_PRIVATE, &on_end_);
-    // Never reuse a connection. A check must show that the server accepts new ones, and must pass its own `may_call`.
+    // Never reuse a connection. Each check must show that the server accepts new ones, and the check's address filter
+    // (`may_call`) runs only when it connects.
     transfer.set(CURLOPT_FRESH_CONNECT, 1L);
     transfer.set(CURLOPT_FORBID_REUSE, 1L);
     transfer.set(CURLOPT_OPENSOCKETFUNCTION, &check_attempt::open_socket);
@@ -148,7 +149,8 @@ class check_attempt : public std::enable_shared_from_this<check_attempt> {
     for (const std::string_view line : check_.headers) {
       const auto colon = line.find(':');
       const auto name = line.substr(0, colon);
-      // libcurl sets Content-Length itself. A configured value would be wrong once a redirect has dropped the body.
+      // Skip a configured Content-Length, because libcurl sets that header itself. The configured value would be wrong
+      // once a redirect has dropped the body.
       if (colon == std::string_view::npos || in_lower_case(name) == "content-length") continue;
       transfer.add_header(name, trim(line.substr(colon + 1), " \t"));
     }
@@ -158,8 +160,8 @@ class check_attempt : public std::enable_shared_from_this<check_attempt> {
     transfer.set(CURLOPT_WRITEDATA, this);
   }
 
-  /// Applies `may_call` to the exact address that libcurl is about to connect to. If that address is rejected, libcurl
-  /// tries the host's next one.
+  /// Opens a socket for libcurl, unless the check's address filter (`may_call`) forbids the address. In that case
+  /// libcurl tries the host's next address.
   static curl_socket_t open_socket(void* self, curlsocktype /*purpose*/, curl_sockaddr* address) {
     auto& attempt = *static_cast<check_attempt*>(self);
     if (attempt.check_.may_call) {
@@ -258,7 +260,7 @@ class check_attempt : public std::enable_shared_from_this<check_attempt> {
   std::function<void(const result<port_answer>&)> done_;  ///< empty once it has been called
   curl::event_loop::end_handler on_end_{[this](CURLcode code) { handle_end(code); }};
   curl::event_loop::timer timer_{};
-  std::string refusal_;  ///< the last error from `may_call`
+  std::string refusal_;  ///< why the address filter `may_call` last rejected an address
   bool has_allowed_address_{false};
   std::optional<std::string> resource_error_;  ///< set if this process has run out of file descriptors or memory
   port_answer answer_;                         ///< its status is 0 until the final response's header is complete

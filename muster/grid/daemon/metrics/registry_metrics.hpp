@@ -126,7 +126,7 @@ class registry_metrics {
   void set_slave(const std::string& name, std::uint64_t lag_changes, bool is_active);
   void remove_slave(const std::string& name);
 
-  /// Counts by label value. The keys must be string literals.
+  /// Maps each value of a metric's label to a count. The keys must be string literals.
   using counts = std::map<std::string_view, std::uint64_t>;
   void set_problems_and_servers(counts problems_by_kind, counts servers_by_state);
 

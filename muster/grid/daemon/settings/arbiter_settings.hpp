@@ -8,7 +8,8 @@ namespace muster::config {
 
 class value_reader;
 
-/// Reads Muster.Registry.Arbiter and the properties below it. `arbiter::connect` checks the endpoints and the files.
+/// Reads Muster.Registry.Arbiter and the properties below it. The endpoints and files are checked only later, by
+/// `arbiter::connect`.
 [[nodiscard]] result<arbiter::options> read_arbiter_settings(value_reader& reader, const std::string& instance_name);
 
 }  // namespace muster::config

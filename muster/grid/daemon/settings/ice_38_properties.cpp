@@ -45,7 +45,8 @@ class ice_38_translator {
     const bool has_sessions = adapter == "IceGrid.Registry.Client";
     auto idle = read(incoming, "IdleTimeout");
     if (has_sessions) {
-      // In 3.8 a session lasts as long as its connection. The adapter's ACM.Timeout follows from SessionTimeout.
+      // Translate the idle timeout to SessionTimeout, because in Ice 3.8 a session lasts as long as its connection. The
+      // adapter's ACM.Timeout is then derived from SessionTimeout.
       const auto check = read(incoming, "EnableIdleCheck");
       const auto limit = check && check->value == 0 ? check : idle;
       if (limit && (!write(*limit, {"IceGrid.Registry."}, "SessionTimeout", limit->value) || limit->value != 0)) {
@@ -82,7 +83,7 @@ class ice_38_translator {
   };
   struct setting {
     std::string name;
-    std::int64_t value;  ///< 0 stands for "off" and "never"
+    std::int64_t value;  ///< 0 turns a flag off, or disables a timeout
   };
 
   /// Translates EnableIdleCheck and InactivityTimeout to ACM.Close. `without_check` is the value to use if only the

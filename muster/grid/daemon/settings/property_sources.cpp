@@ -120,7 +120,7 @@ std::string untranslated_reason(const property_map& properties, std::string_view
 
 /// Returns why a known property with a valid value has no effect, or an empty string if it has an effect.
 std::string no_effect_reason(const property_map& properties, std::string_view name, std::string_view value) {
-  // LMDB.Path shows that this process is a registry. The value 3 means CloseOnInvocationAndIdle.
+  // A registry, recognized by its LMDB.Path, ignores this property and always uses 3 (CloseOnInvocationAndIdle).
   if (name == "Ice.ACM.Server.Close" && value != "3" && properties.contains("IceGrid.Registry.LMDB.Path")) {
     return "a registry always uses 3";
   }
@@ -183,7 +183,8 @@ void property_sources::add_file(std::string_view file, std::string_view text) {
 }
 
 std::string property_sources::explain(std::string message, const property_map& properties) const {
-  // A property's name may contain spaces: the line "export A.B=1" sets the property "export A.B".
+  // Find the longest property name with which the message begins. The first word is not enough, because a name may
+  // contain spaces: the line "export A.B=1" sets the property "export A.B".
   std::string name{first_word(message)};
   for (const auto& [candidate, unused] : locations_) {
     if (candidate.size() > name.size() && message.starts_with(candidate + ' ')) name = candidate;

@@ -128,7 +128,8 @@ struct http_settings {
   friend bool operator==(const http_settings&, const http_settings&) = default;
 };
 
-/// Who may use /api/. A master without an HTTP server needs this too, for the changes that its slaves pass on.
+/// Who may use the HTTP API (/api/). Even a master without an HTTP server needs these settings, for the changes that
+/// its slaves forward.
 struct access_settings {
   std::string token_file;
   std::string anonymous_right;
@@ -190,7 +191,7 @@ struct registry_settings {
   service_settings services{};
   std::vector<std::string> master_names{};  ///< with RequireReplicaCertCN: the replicas that may act as master
   arbiter::options arbiter{};
-  std::string first_role{};    ///< `master`, `slave`, or empty if the name decides
+  std::string first_role{};    ///< the role at the first start: `master`, `slave`, or empty if `replica_name` decides
   bool requires_roles{false};  ///< a peer's certificate must have the role that its requests need
   bool accepts_deployments{true};
   std::string icegrid_locator{};  ///< IceGrid's locator; empty except during a migration from IceGrid

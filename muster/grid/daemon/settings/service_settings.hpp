@@ -24,11 +24,12 @@ struct dns_settings {
 
 struct service_settings {
   std::string datacenter{"dc1"};  ///< in lower case
-  bool checks_callers{true};      ///< the master may call the address from which a check was registered
+  bool checks_callers{true};      ///< a health check may target the address of the client that registered it
   std::vector<ip_network> check_networks{};
   std::chrono::seconds remove_after_min{};
   std::chrono::seconds adapter_check_interval{};  ///< if zero, dynamic adapters are not checked
-  std::chrono::seconds adapter_remove_after{};    ///< when a withdrawn adapter is removed; zero means never
+  /// How long an adapter that fails its checks stays withdrawn before it is removed; zero means forever.
+  std::chrono::seconds adapter_remove_after{};
   dns_settings dns{};
   bool is_exclusive{false};  ///< keep self-registered instances out of the services that applications deploy
   bool accepts_agents{false};
@@ -36,7 +37,7 @@ struct service_settings {
   /// Pause the removal of instances while most checks get no answer. Off in an agent, whose checks are local.
   bool pauses_removal{true};
   std::chrono::seconds agent_forget_after{3600};  ///< how long a lost agent is reported as a problem
-  machine_position position{};                    ///< set only for an agent
+  machine_position position{};                    ///< the machine's location; set only for an agent
 
   friend bool operator==(const service_settings&, const service_settings&) = default;
 };

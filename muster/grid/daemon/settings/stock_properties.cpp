@@ -88,7 +88,7 @@ void replace_crypt_plugin(property_map& properties, std::vector<std::string>& wa
 std::optional<std::string> name_suggested_by_locator(const property_map& properties) {
   const std::string replica = value_of(properties, "IceGrid.Registry.ReplicaName");
   const locator_settings locator = read_locator(properties);
-  // `discovery_instance` is the configured instance name: IceLocatorDiscovery.InstanceName, or IceGrid.InstanceName.
+  // Suggest no name for a slave, or if an instance name is configured (`discovery_instance` holds it).
   if ((!replica.empty() && replica != master_replica_name) || !locator.discovery_instance.empty()) return std::nullopt;
   std::string name = instance_name_of("", locator);
   if (name == default_instance_name) return std::nullopt;

@@ -26,7 +26,7 @@ std::string_view handshake_failure_reason(const property_map& properties) {
   };
   if (!is_set("IceSSL.CertFile")) return "this replica has no certificate; set IceSSL.CertFile";
   constexpr std::array authorities{"IceSSL.CAs", "IceSSL.CertAuthFile", "IceSSL.CertAuthDir", "IceSSL.UsePlatformCAs"};
-  // With VerifyPeer=2, the default, a client must present a certificate.
+  // With VerifyPeer=2, the default, each client must present a certificate, so a trusted CA is required.
   if (parse_integer(value_of(properties, "IceSSL.VerifyPeer")).value_or(2) == 2 &&
       std::ranges::none_of(authorities, is_set)) {
     return "clients need a certificate and no certificate authority is trusted; set IceSSL.CAs, or lower "

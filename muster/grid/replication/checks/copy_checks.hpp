@@ -4,11 +4,12 @@
 #include "muster/grid/replication/journal/durable_meta.hpp"
 #include "muster/grid/replication/protocol/messages.hpp"
 
-/// Pure functions that decide between a restored or cloned copy of a database and the *original*: the history that
-/// went on without it. See docs/internals/adr/0033-a-machine-knows-its-grid.md.
+/// Pure functions that decide which database wins when a restored or cloned *copy* meets the *original* from which it
+/// was made. See docs/internals/adr/0033-a-machine-knows-its-grid.md.
 namespace muster::replication {
 
-/// Whether the copy has replaced the original. That is the case if either of these holds:
+/// Whether a restored or cloned copy of a database has replaced the original. That is the case if either of these
+/// holds:
 /// - two replicas hold a change that was made on the copy;
 /// - a slave follows the copy, while the original has no slave and no later change or term.
 ///
@@ -22,7 +23,8 @@ namespace muster::replication {
 /// should stay the master. It compares the replicated changes, then who has active slaves, then the last change.
 [[nodiscard]] bool outranks_twin(const self_description& self, const self_description& twin) noexcept;
 
-/// Whether a master whose database was corrupt recovers every change that it may have acknowledged by copying `source`.
+/// Whether a master that has lost its database to corruption can safely restore it from the replica with the history
+/// `source`. That replica must have every change that the master may have acknowledged.
 [[nodiscard]] bool restores_lost_master(const durable_meta& own, const history& source) noexcept;
 
 }  // namespace muster::replication

@@ -21,7 +21,7 @@ class emptiness_check {
   void observe(const self_description& other, instant now);
   /// Records that the replica at this address has answered, or that the address is this replica's own.
   void handle_locator_answer(const std::string& locator, instant now);
-  /// Discards the answers so far, because those replicas may have data by now.
+  /// Discards the answers received so far, because replicas that were empty then may have data by now.
   void forget_answers() noexcept { answered_at_.clear(); }
 
   /// The name of a replica that has recently reported that it has a database, if any.
@@ -30,8 +30,9 @@ class emptiness_check {
   [[nodiscard]] std::vector<std::string> silent_locators(instant now) const;
 
  private:
-  /// Whether entries of `has_data_until_` may expire, to allow for replicas that are wiped later. Expiry is safe only
-  /// with a list of locators. Without that list, a replica with data that is merely down would be overlooked.
+  /// Whether a replica's report that it has data may expire, in case that replica is wiped later. This is safe only if
+  /// locators are configured, because each of them must answer again. Otherwise a replica with data that is merely down
+  /// would be overlooked.
   [[nodiscard]] bool can_ask_again() const noexcept { return !contacts_.locators().empty(); }
   [[nodiscard]] duration answer_lifetime() const { return 2 * (options_.discovery_timeout + options_.retry_delay_max); }
 

@@ -35,8 +35,8 @@ std::string running_master_message(const self_description& master) {
 bool gives_way(const self_description& other, const self_description& self, const durable_meta& meta) {
   const auto found = compare(self.history, other.history);
   if (is_stray_copy(other, self)) {
-    // If the grid has no slaves, a serving copy with newer changes is taken to be the master after a move to another
-    // machine. Such a grid has no second replica that could confirm the move.
+    // In a grid without slaves, assume that a serving copy of the database with newer changes is the real master, moved
+    // to another machine. An assumption is needed because no second replica could confirm the move.
     const bool has_moved = meta.known_replicas.empty() && is_serving_master(other) && self.history.last == found.fork &&
                            other.history.last > found.fork;
     return !has_moved;
@@ -132,9 +132,10 @@ std::optional<std::string> reason_not_to_start(const self_description& self, con
     case relation::predecessor: break;
   }
   const bool other_has_lower_term = found.relation == relation::predecessor;
-  // If `other` has a lower term, this replica or its master has taken over from the master of that term. The takeover
-  // is final once the new term has a change or a slave. That clears `previous_terms`. The takeover is also final if the
-  // former master can become a slave automatically, because that may be happening right now.
+  // If `other` has a lower term, this replica or its master has replaced the master of that term. That takeover is
+  // *final* (cannot be undone) in two cases:
+  // - the new term has had a change or a slave, which clears `previous_terms`;
+  // - the former master can become a slave automatically, and so may be doing that right now.
   const bool may_be_followed = other.name != self.name && found.copy != copy_side::own;
   const bool is_takeover_final = other_has_lower_term && (!meta.previous_terms || may_be_followed);
   if (other_has_lower_term && !is_takeover_final && is_serving_master(other)) return running_master_message(other);
@@ -143,8 +144,8 @@ std::optional<std::string> reason_not_to_start(const self_description& self, con
     return std::nullopt;  // An earlier start with --force has given up the changes of `other`.
   }
   const serial fork = found.fork;
-  // Callers may have been told that the changes up to `acknowledged` succeeded. Those up to `replicated` were also
-  // stored on a second replica. A final takeover has given up the changes that only `other` ever had.
+  // Decide which changes of `other` must not be lost. Normally these are all acknowledged changes. After a takeover
+  // that cannot be undone, they are only the changes that reached a second replica (`replicated`).
   const serial must_keep_up_to = is_takeover_final ? other.history.replicated : other.history.acknowledged;
   if (must_keep_up_to > fork) {
     return fmt::format(
@@ -194,7 +195,8 @@ follow_verdict check_follow(const self_description& slave, const self_descriptio
   }
   const term slave_term = slave.history.terms.current();
   const term master_term = master.history.terms.current();
-  // A slave on a copy that has not replaced the original may follow the original's master, even from a higher term.
+  // A slave that runs on a restored or cloned database may follow the original database's master, even if the slave's
+  // term is higher. This holds only until the copy has replaced the original.
   const bool returns = is_stray_copy(slave, master);
   if (found.relation == relation::predecessor && !returns) {
     out.refused = refusal::lower_term;
@@ -299,8 +301,8 @@ std::optional<std::string> reason_to_step_down(const self_description& self, con
   if (other.incarnation == self.incarnation) return std::nullopt;
   const auto found = compare(self.history, other.history);
   if (is_starting_master(other) || other.phase == phase::read_only) return std::nullopt;
-  // A copy steps down for the original's master, unless that master is older than 0.4.0 and so sends no digest. Such an
-  // old master steps down itself when it meets a copy.
+  // A master on a restored or cloned database steps down for the master of the original. The exception is an original
+  // older than 0.4.0 (recognized by its missing digest), which steps down itself when it meets a copy.
   if (is_serving_master(other) && other.evidence.digest && is_stray_copy(self, other)) return copy_message(other);
   if (found.copy == copy_side::other && (!has_succeeded(other, self) || self.evidence.has_active_slaves)) {
     return std::nullopt;

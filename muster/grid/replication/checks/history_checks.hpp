@@ -19,7 +19,8 @@ namespace muster::replication {
   return replica.role == role::master && replica.phase == phase::serving;
 }
 
-/// A starting master first asks the other replicas whether it may serve, and then stores its role.
+/// Whether the replica is starting as master: it still asks the other replicas whether it may serve, or stores its
+/// role.
 [[nodiscard]] inline bool is_starting_master(const self_description& replica) noexcept {
   return replica.role == role::master && (replica.phase == phase::asking || replica.phase == phase::storing_role);
 }
@@ -70,7 +71,7 @@ struct start_verdict {
   /// The number of the term to begin; nothing for a restart without --force. A forced start always begins a term above
   /// all known ones, so that the master's new changes cannot be confused with the changes that it gives up.
   std::optional<std::uint64_t> new_term_number;
-  /// Set if --force begins a new term. The master stores it in `durable_meta::abandoned`.
+  /// The changes of other replicas that a start with --force gives up. Stored in `durable_meta::abandoned`.
   std::optional<abandoned_history> abandoned{};
 
   /// The first sentence of `refused`. The advice in the rest applies only to a process that exits.
@@ -107,8 +108,8 @@ struct start_verdict {
 
 /// Returns why the running master `self` must step down, or nothing if it may continue. It must step down if `other`
 /// has a higher term, or is a master with the same term number. A master that is still starting or is read-only is
-/// ignored. If that master begins to serve, it announces itself immediately, and this check runs again. Between a copy
-/// and its original, copy_checks.hpp decides instead of the terms.
+/// ignored. If that master begins to serve, it announces itself immediately, and this check runs again. If one replica
+/// runs on a restored or cloned copy of the other's database, the rules of copy_checks.hpp apply instead.
 [[nodiscard]] std::optional<std::string> reason_to_step_down(const self_description& self,
                                                              const self_description& other);
 
@@ -123,7 +124,7 @@ struct start_verdict {
 [[nodiscard]] bool is_role_vacant(const self_description& self, const durable_meta& meta,
                                   const std::vector<self_description>& others, const options& options);
 
-/// The command that replaces this replica's data with the master's, for a message.
+/// Returns the command line that replaces the data of `replica` with the master's, in backticks for use in a message.
 [[nodiscard]] inline std::string rejoin_command(std::string_view replica) {
   return "`muster replicas rejoin " + shell_word(replica) + '`';
 }

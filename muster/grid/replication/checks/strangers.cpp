@@ -8,7 +8,8 @@
 namespace muster::replication {
 namespace {
 
-/// Breaks the tie between two new grids that list each other, so that at most one of them joins the other.
+/// Whether the grid with the history `own` is further ahead than the other grid. If two new grids are configured with
+/// each other's addresses, this ensures that at most one of them joins the other.
 bool is_more_established(const history& own, const history& other) {
   const auto rank = [](const history& of) { return std::tuple{of.last, of.terms.current().number, of.replicated}; };
   return rank(own) > rank(other);

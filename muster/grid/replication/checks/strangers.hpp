@@ -10,26 +10,27 @@ namespace muster::replication {
 
 /// How a search for replicas found an address.
 struct trail {
-  bool is_configured{false};             ///< the search began at a configured locator
-  std::vector<replica_info> recorded{};  ///< the known replicas that had exactly this address
-  bool is_listed{false};                 ///< the configuration lists exactly this address
+  bool is_configured{false};  ///< the search began at a configured locator
+  /// The replicas met earlier whose stored address equals the address that was found.
+  std::vector<replica_info> recorded{};
+  bool is_listed{false};  ///< the address that was found is itself in the configuration
 };
 
 enum class answer_verdict : std::uint8_t {
   counts,
-  ignored,   ///< the sender has another database or none, but may soon copy the asker's
+  ignored,   ///< drop the answer but keep the address, because the sender may soon join the asker's grid
   stranger,  ///< the replica belongs to another grid; forget its address unless the address is configured
-  invited,   ///< like `ignored`, but the asker must send it an `invitation`
+  invited,   ///< drop the answer, and send the sender an `invitation` to join the asker's grid
 };
 
-/// Decides whether the core may see the answer of `sender` to a search by `asker`. Another grid may have reused an
-/// address, so an answer from another grid counts only if the operator has configured that address. For `keeps_role`,
-/// see `options`.
+/// Decides whether to accept the answer of `sender` to a search for replicas by `asker`. An answer from another grid
+/// counts only if the operator has configured its address, because that grid may have reused an old address.
+/// `keeps_role` is the asker's `options::keeps_role`.
 [[nodiscard]] answer_verdict judge_answer(const self_description& asker, const self_description& sender,
                                           const trail& way, bool keeps_role);
 
-/// Builds the message that asks the empty replica `name` to join the asker's grid. The message lists `name` as a known
-/// replica; see resync.hpp.
+/// Builds the message that asks the empty replica `name` to join the asker's grid. It lists `name` as a known replica,
+/// which makes the receiver copy the asker's database (see resync.hpp).
 [[nodiscard]] inline describe invitation(const describe& question, const std::string& name) {
   return {.round = 0, .from = question.from, .remembered = {name}};
 }

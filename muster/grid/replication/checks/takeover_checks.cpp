@@ -11,8 +11,8 @@ using claim_verdict = result<std::optional<claim>>;
 
 listed_replica listing_of(const self_description& replica) { return {replica.name, replica.disk}; }
 
-/// Builds a claim that makes this slave the record's holder. The old holder stays listed until the new one serves, in
-/// case the new one fails before that.
+/// Builds a claim: a new record for the arbiter that names this slave as the master. The old master stays listed as in
+/// sync until the new one serves, in case the new one fails before that.
 claim succeed_holder(const candidacy& slave, std::string reason, prng& random) {
   grid_record next = *slave.record;
   next.term = term::begun_by(term_origin::takeover, next.term.number + 1, random);
@@ -21,8 +21,8 @@ claim succeed_holder(const candidacy& slave, std::string reason, prng& random) {
   return {std::move(next), std::move(reason), slave.record->holder};
 }
 
-/// Whether another listed slave has more changes. That slave should take over, or it would have to drop them and fetch
-/// a snapshot.
+/// Whether another slave that the arbiter lists as in sync has more changes. If so, that slave should take over,
+/// because otherwise it would have to drop those changes and fetch a snapshot.
 bool is_behind_a_listed_slave(const candidacy& slave) {
   return std::ranges::any_of(*slave.others, [&](const self_description& other) {
     return slave.record->vouches_for(other) && other.history.last > slave.self.history.last;
@@ -43,7 +43,8 @@ claim_verdict check_listed_claim(const candidacy& slave, prng& random) {
   const bool has_followed_holder = record.term == slave.self.history.terms.current();
   const bool has_new_holder = !has_followed_holder && !slave.is_expired && record.holder != listing_of(slave.self);
   if (slave.reason == election_reason::promotion && has_new_holder) {
-    // This promotion may have arrived during another one, when no replica was the master for a moment.
+    // Another replica has just claimed the arbiter's record, so two promotions may overlap. Wait for the search for
+    // replicas, and fail if that replica answers.
     if (!slave.others) return std::nullopt;
     if (std::ranges::count(*slave.others, record.holder, listing_of) != 0) {
       return fail(errc::conflict, "'{}' is being promoted; try again", record.holder.name);
@@ -66,8 +67,8 @@ claim_verdict check_listed_claim(const candidacy& slave, prng& random) {
                 record.holder.name);
   }
   if (slave.is_expired) return because("has stopped renewing the arbiter's record");
-  // If the master had enough other slaves, it would have removed this slave from the record by now. So it cannot accept
-  // changes, and may be replaced.
+  // Take over from a master that has lost too many slaves to accept changes. If it had enough other slaves, it would
+  // have removed this slave from the arbiter's record by now.
   if (slave.has_stranded_quorum && has_followed_holder) return because("is partitioned from the slaves that it needs");
   if (slave.has_seen_master_exit && has_followed_holder && slave.others && !is_behind_a_listed_slave(slave)) {
     return because("has closed its connection and does not answer");
@@ -75,7 +76,8 @@ claim_verdict check_listed_claim(const candidacy& slave, prng& random) {
   return std::nullopt;
 }
 
-/// Builds a claim whose record lists only this replica, after the same checks as for the start of a master.
+/// Builds a new record for the arbiter that lists only this replica, as the master. Fails unless the replica passes the
+/// same checks as a starting master.
 claim_verdict check_sole_claim(const candidacy& slave, prng& random) {
   const history& own = slave.self.history;
   options start;
@@ -107,8 +109,8 @@ bool may_adopt(const candidacy& slave) {
   return !slave.record || slave.record->term == own || slave.record->term.number < own.number;
 }
 
-/// Decides whether to bootstrap a grid when both the arbiter and this replica are empty. Other replicas may have data,
-/// and only be slower to start.
+/// Decides whether to bootstrap a grid when both the arbiter and this replica are empty. It waits for the other
+/// replicas first, because one that starts more slowly may have data.
 claim_verdict check_founding(const candidacy& slave, prng& random) {
   if (!slave.may_bootstrap) return std::nullopt;
   if (!slave.awaited_locators.empty()) {
@@ -163,8 +165,8 @@ claim_verdict check_unlisted_claim(const candidacy& slave, const result<void>& u
               fmt::join(record->names(), "' or '"));
 }
 
-/// Checks the record against the histories of the other replicas. The protocol keeps the record correct, but an
-/// operator can bypass it, or restore a disk or the arbiter from a backup.
+/// Checks the arbiter's record against the histories of the other replicas. The protocol keeps the record correct, but
+/// an operator can bypass it, or restore a disk or the arbiter from a backup.
 result<void> check_against_others(const candidacy& slave) {
   if (auto usable = check_record(slave.record, slave.furthest); !usable) return usable;
   const bool lacks_changes = slave.furthest.terms.current() == slave.record->term &&

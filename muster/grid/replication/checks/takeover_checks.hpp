@@ -17,25 +17,26 @@ namespace muster::replication {
 /// Why this replica is asked to become the master. `none` means automatic failover.
 enum class election_reason : std::uint8_t { none, switchover, promotion, forced };
 
-/// The input of `check_claim`: a slave's knowledge just after it has read the record.
+/// The input of `check_claim`: a slave's knowledge just after it has read the arbiter's record.
 struct candidacy {
   self_description self;
   const durable_meta& meta;
   const std::optional<grid_record>& record;
   /// The replicas that answered the slave's last search. Not set if that search found a master.
   const std::optional<std::vector<self_description>>& others;
-  /// The most advanced history of this database that a replica had shown before the read began.
+  /// The most advanced history of this database that any replica had reported before the slave read the arbiter's
+  /// record.
   const history& furthest;
   election_reason reason{};
   bool is_expired{false};            ///< the master has stopped renewing the record
-  bool has_seen_master_exit{false};  ///< see `follower::has_seen_master_exit`
+  bool has_seen_master_exit{false};  ///< the master has closed its connection, so it has probably exited
   bool may_bootstrap{false};         ///< the slave has searched long enough for replicas with data, and has found none
   /// The slave has had no master for `takeover_timeout`, and reaches at least `active_slaves_min` other slaves without
   /// a master. Always false if that minimum is 0.
   bool has_stranded_quorum{false};
-  /// The addresses in `contact_book::locators` that have not answered yet.
+  /// The configured replica addresses that have not answered yet. A bootstrap waits for them.
   std::span<const std::string> awaited_locators{};
-  std::string_view record_removal{};  ///< see `options::record_removal`
+  std::string_view record_removal{};  ///< text for messages that says how to delete the arbiter's record
   const contact_book* contacts{nullptr};
   bool was_paused{false};  ///< failover was paused in the last usable record
   std::size_t active_slaves_min{0};
@@ -51,7 +52,8 @@ struct claim {
 /// should wait. An error says what an operator must do.
 [[nodiscard]] result<std::optional<claim>> check_claim(const candidacy& slave, prng& random);
 
-/// Fails if a replica with this history cannot rely on the record, because it is missing, outdated or another grid's.
+/// Fails if a replica with this history cannot rely on the arbiter's record, because the record is missing, outdated or
+/// another grid's.
 [[nodiscard]] result<void> check_record(const std::optional<grid_record>& record, const history& own);
 
 }  // namespace muster::replication

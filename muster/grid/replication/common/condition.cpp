@@ -51,8 +51,8 @@ struct condition_writer {
         "one server; if the grid has existed before, start its other servers or restore a backup instead",
         name);
   }
-  // These conditions carry a finished text from the check that found them, because the other replica is sent the same
-  // text.
+  // These conditions already contain their full text. The check that detects them builds it, because the same text is
+  // also sent to the other replica.
   std::string operator()(const conditions::cannot_follow& found) const { return found.reason; }
   std::string operator()(const conditions::stepped_down& found) const { return found.reason; }
   std::string operator()(const conditions::start_refused& found) const { return found.reason; }

@@ -14,12 +14,15 @@ namespace conditions {
 
 /// The replica has set its corrupt database aside.
 struct database_lost {
-  std::optional<serial> needed_from_slave;  ///< set if this master can be restored from a slave that has this serial
+  /// The serial that a slave must have so that this master can restore its database from that slave. Not set on a slave
+  /// or with an arbiter.
+  std::optional<serial> needed_from_slave;
 };
 struct cannot_follow {
   std::string reason;
 };
-/// A master on a copy of this database has contacted this slave from an address that the slave's searches do not cover.
+/// A master that runs on a restored or cloned database has contacted this slave, but the slave's own searches do not
+/// reach that master's address.
 struct unlisted_copy {
   std::string master;
   std::string location;
@@ -49,7 +52,7 @@ struct arbiter_fault {
 struct leadership_unconfirmed {
   std::optional<arbiter_fault> arbiter;
 };
-/// See `replica::handle_later_term`.
+/// A node has reported a higher term than this master's, so this master may have been replaced.
 struct higher_term_seen {
   std::string evidence;
 };

@@ -36,13 +36,16 @@ struct rejoin {
   stage reached{};
   instant began_at{};
   instant stage_ends_at{};
-  std::map<uuid, described_peer> masters{};  ///< by incarnation; there is at most one after the search
+  /// The masters from which the replica could copy, by process incarnation. The rejoin fails unless there is exactly
+  /// one.
+  std::map<uuid, described_peer> masters{};
 };
 struct bootstrap {};
 
 }  // namespace operations
 
-/// Holds the one operation that a replica runs, and answers its caller exactly once.
+/// Holds the operation, such as a promotion or a rejoin, that a replica is running, and answers its caller exactly
+/// once. Only one operation runs at a time.
 class operation_slot {
  public:
   using operation =

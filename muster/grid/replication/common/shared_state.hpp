@@ -42,7 +42,8 @@ class state_view {
   [[nodiscard]] virtual std::optional<replication::condition> condition() const { return std::nullopt; }
 };
 
-/// The data that survives a change of state. All other data is destroyed with the state that owns it.
+/// The data that survives when a replica moves to another state, such as from `following` to `leading`. All other data
+/// is destroyed with the state that owns it.
 struct process_memory {
   // These two counters never reset, so that a late answer is never mistaken for a current one.
   std::uint64_t last_discovery_round{0};
@@ -50,11 +51,11 @@ struct process_memory {
   std::optional<std::string> last_master;  ///< the last master that this process has followed
   instant last_contact{instant::min()};    ///< when a master last counted this replica as active
   instant ignores_full_disk_until{instant::min()};
-  /// The id of the empty database that a resync has replaced. Another wiped replica may still have that database, and
-  /// must not make this replica return to it.
+  /// The id of the empty database that this replica gave up when it returned to its former grid. It is remembered so
+  /// that another wiped replica, which may still have that database, cannot make this replica switch back.
   uuid abandoned_database;
   bool has_started_restored{false};  ///< this process has become master on a restored or copied database
-  std::vector<std::string> unasked;  ///< see `status::unasked`
+  std::vector<std::string> unasked;  ///< the known replicas that did not answer at the last start or promotion
 };
 
 /// The data that all states of one replica share: the options, the journal, the running operation, and the `effects`
@@ -98,13 +99,13 @@ struct shared_state {
   emptiness_check emptiness{options, contacts};
   std::optional<conditions::higher_term_seen> higher_term;
 
-  /// Sets the source of `role` and `phase`. Call it once, before any other function.
+  /// Sets the object from which `role()` and `phase()` read their values. Call it once, before any other function.
   void show_state_of(const state_view& state) noexcept { state_ = &state; }
   [[nodiscard]] replication::role role() const { return state_->role(); }
   [[nodiscard]] replication::phase phase() const { return state_->phase(); }
   [[nodiscard]] std::optional<condition> state_condition() const { return state_->condition(); }
   [[nodiscard]] std::string text_of(const condition& value) const { return to_text(value, options.name); }
-  /// The role in which this replica starts if its database has no `appointment`.
+  /// The role in which this replica starts if its database stores no overriding role (`appointment`).
   [[nodiscard]] replication::role configured_role() const noexcept {
     return options.keeps_role ? role::slave : options.role;
   }
@@ -127,7 +128,8 @@ struct shared_state {
                          .last_change = journal.log().checksum_of(history().last)}};
   }
 
-  /// The appointment to store so that the next start is in the role `wanted`. Nothing if the configuration is enough.
+  /// Returns the role override to store so that the replica next starts in the role `wanted`. Nothing if the
+  /// configuration already gives that role.
   [[nodiscard]] std::optional<appointment> appointment_as(replication::role wanted) const {
     const bool is_needed = options.keeps_role || wanted != configured_role();
     return is_needed ? std::optional{appointment{options.name, wanted}} : std::nullopt;

@@ -13,8 +13,8 @@ election::election(shared_state& shared, record_watch& arbiter, follower& own_fo
       backoff_end_{backoff_end},
       // Wait before a bootstrap: a replica with data may be starting too, and cannot be found until it serves.
       bootstrap_not_before_{now + 2 * shared.options.startup_search_timeout} {
-  // Delay the first session until the record is read, so that `detect_disk_rollback` can run. The delay is short,
-  // because the master may need this slave while the arbiter is down.
+  // Do not connect to a master until the arbiter's record is read, because the record reveals a rolled-back disk. The
+  // delay is short, because the master may need this slave while the arbiter is down.
   if (arbiter_.last_call() == 0) follower_.hold_search_until(now + shared_.options.discovery_timeout);
 }
 
@@ -56,7 +56,7 @@ std::optional<won_claim> election::handle_answer(record_watch::news news, instan
   return std::nullopt;
 }
 
-// A replica on a restored disk snapshot takes a new disk id before it follows a master (rule 6). Otherwise:
+// A replica on a restored disk takes a new disk id before it follows a master (rule 6 in takeover.md). Otherwise:
 // 1. It would catch up to the record's serial, but not yet to the changes that were acknowledged after that renewal.
 // 2. The master would die, and the record would vouch for this replica, which would take over without those changes.
 void election::detect_disk_rollback() {
@@ -121,7 +121,7 @@ void election::consider_claim(instant now) {
     ++probe_->renewal;
     return;
   }
-  // The session ends before the claim is sent (rule 4). If this slave went on answering the old master, then:
+  // End the session with the old master before claiming its role (rule 4 in takeover.md). Otherwise:
   // 1. The arbiter applies the claim, and this replica begins its term.
   // 2. The old master, which has not read the record yet, sends a change, and this replica acknowledges it.
   // 3. The old master reports success for a change that the new term lacks.

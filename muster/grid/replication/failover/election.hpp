@@ -9,7 +9,7 @@
 
 namespace muster::replication {
 
-/// A claim that the arbiter has accepted.
+/// A slave's claim to the master role that the arbiter has accepted.
 struct won_claim {
   replication::claim claim;
   record_watch::call_number call{0};
@@ -20,19 +20,19 @@ struct won_claim {
 /// it if the master is gone or a promotion is running. If the claim is not possible, the promotion fails.
 class election {
  public:
-  /// This slave makes no automatic claim before `backoff_end`, so that the other slaves can go first.
+  /// This slave starts no automatic failover before `backoff_end`, so that the other slaves can go first.
   election(shared_state& shared, record_watch& arbiter, follower& own_follower, instant backoff_end, instant now);
 
   /// Starts a promotion. The answer to an arbiter call that is already in flight may be outdated, so only later calls
   /// can make the promotion fail.
   void begin_promotion();
   void advance(instant now);
-  /// Handles the arbiter's answer. Returns the claim if this replica has won it. The follower has then stopped, and the
-  /// replica must begin the claim's term.
+  /// Handles the arbiter's answer. Returns this replica's claim to the master role if the arbiter has accepted it. The
+  /// replica has then stopped following, and must begin the term named in the claim.
   [[nodiscard]] std::optional<won_claim> handle_answer(record_watch::news news, instant now);
 
   [[nodiscard]] bool is_claiming() const noexcept { return claim_.has_value(); }
-  /// See `replica::is_cut_off`.
+  /// Whether the arbiter's record shows a live master that this slave cannot reach.
   [[nodiscard]] bool is_partitioned() const noexcept { return is_partitioned_; }
 
  private:
@@ -49,13 +49,13 @@ class election {
   record_watch::call_number own_call_{0};
   record_watch::call_number call_before_promotion_{0};
   std::optional<claim> claim_;        ///< the claim that is being written to the arbiter
-  std::optional<grid_record> probe_;  ///< the last test write to the arbiter; see `consider_claim`
+  std::optional<grid_record> probe_;  ///< the record last written to test whether the arbiter accepts writes
   partition_detector partition_{shared_.options};
   bool is_partitioned_{false};
   instant last_followed_at_{};
 
-  // This replica's knowledge when the last read began. The record is checked against these values, because later ones
-  // may legitimately be newer than the arbiter's answer.
+  // What this replica knew when it last began to read the arbiter's record. The record is checked against these values,
+  // because the current ones may legitimately be newer than the arbiter's answer.
   std::optional<instant> search_end_before_call_;
   history furthest_before_call_;
   term term_before_call_;

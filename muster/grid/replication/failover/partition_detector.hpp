@@ -15,8 +15,8 @@ class partition_detector {
  public:
   explicit partition_detector(const options& settings) noexcept : options_{settings} {}
 
-  /// Handles a record that was read from the arbiter by a call that began at `called_at`. For `last_contact`, see
-  /// `process_memory::last_contact`.
+  /// Handles a record that was read from the arbiter by a call that began at `called_at`. `last_contact` is when a
+  /// master last counted this slave as active.
   void handle_read(const std::optional<grid_record>& record, instant called_at, instant last_contact, instant now);
   [[nodiscard]] bool is_out_of_reach(instant last_contact, instant now) const noexcept {
     return seen_at_ > last_contact && seen_at_ > now - options_.takeover_timeout;

@@ -6,8 +6,8 @@
 
 namespace muster::replication {
 
-/// Pauses or resumes automatic failover. It reads the record and writes it back with only that flag changed, which is
-/// safe in any state of the replica.
+/// Pauses or resumes automatic failover. It reads the arbiter's record and writes it back with only the pause flag
+/// changed, which is safe in any state of the replica.
 class pause_command {
  public:
   pause_command(shared_state& shared, record_watch& arbiter) noexcept : shared_{shared}, arbiter_{arbiter} {}

@@ -17,8 +17,8 @@ class record_renewal {
                  const won_claim& won) noexcept
       : shared_{shared}, arbiter_{arbiter}, leader_{own_leader}, in_sync_{in_sync}, confirming_call_{won.call} {}
 
-  /// Renews the record now, to confirm for the running operation that this replica is still the master. The operation
-  /// fails if that takes longer than `handover_timeout`.
+  /// Renews the arbiter's record now, to confirm for the running switchover or promotion that this replica is still the
+  /// master. The operation fails if that takes longer than `handover_timeout`.
   void request_confirmation(instant now);
   void advance(instant now);
   /// Handles the arbiter's answer. Returns the renewal's outcome only if the renewal began after the last
@@ -26,7 +26,7 @@ class record_renewal {
   [[nodiscard]] std::optional<result<void>> handle_answer(record_watch::news news, instant now);
 
   [[nodiscard]] instant next_deadline() const noexcept { return deadline_; }
-  /// The name of a replica that has claimed the record from this master.
+  /// The name of the replica that has replaced this master in the arbiter's record, if any.
   [[nodiscard]] std::optional<std::string> successor() const;
 
  private:
@@ -39,11 +39,13 @@ class record_renewal {
   leader& leader_;
   in_sync_set& in_sync_;
   record_watch::call_number own_call_{0};
-  /// The last call that confirmed that this master holds the record. After any other call, the master must read the
-  /// record before it writes.
+  /// The last call to the arbiter that confirmed that this master holds the record. After any other call, the master
+  /// must read the record before it writes.
   record_watch::call_number confirming_call_;
   record_watch::call_number call_before_request_{0};
-  std::optional<instant> term_check_began_at_;  ///< set while the record is missing or outdated
+  /// When this master began to ask the other replicas whether it was replaced. Set only while the arbiter's record is
+  /// missing or outdated.
+  std::optional<instant> term_check_began_at_;
   instant deadline_{};
 };
 

@@ -23,11 +23,12 @@ class record_watch {
   /// the arbiter still has `record()`.
   call_number call(std::optional<grid_record> replacement, instant now);
   news handle_answer(const result<arbiter::record>& answer, instant now);
-  /// Makes the next regular call due at once.
+  /// Makes the next periodic call to the arbiter due at once.
   void call_soon() noexcept { call_due_ = {}; }
-  /// Records why the record cannot be claimed or renewed. A successful write clears the obstacle.
+  /// Notes why this replica cannot claim or renew the arbiter's record. The next successful write clears the reason.
   void set_obstacle(std::optional<error> obstacle) { obstacle_ = std::move(obstacle); }
-  /// Updates and logs `fault`. Call it when the caller has handled the answer.
+  /// Updates `fault`, the current problem with the arbiter, and logs it. Call it after each answer of the arbiter has
+  /// been handled.
   void update_fault(instant now);
 
   /// Remembers the most advanced history of this database that another replica has shown.
@@ -45,10 +46,10 @@ class record_watch {
   [[nodiscard]] bool is_record_missing() const noexcept { return !record_ && confirmed_at_ != instant::min(); }
   /// Whether failover is paused, according to the last usable record.
   [[nodiscard]] bool is_paused() const noexcept { return is_paused_; }
-  /// Whether no replica has written the record for `time`, while the arbiter was answering throughout.
+  /// Whether the arbiter's record has stayed unchanged for `time`, while the arbiter was reachable throughout.
   [[nodiscard]] bool is_unchanged_for(duration time) const noexcept;
-  /// Whether the record was certainly written after `time`. A pause or a resume does not count, because any replica may
-  /// write those.
+  /// Whether the arbiter's record was certainly written after `time`. Pausing or resuming failover does not count,
+  /// because any replica may write that flag, not only the master.
   [[nodiscard]] bool has_changed_since(instant time) const noexcept { return changed_after_ >= time; }
   [[nodiscard]] const std::optional<conditions::arbiter_fault>& fault() const noexcept { return fault_; }
   /// Whether calls have been failing for longer than the arbiter's own leader election takes.
@@ -83,8 +84,8 @@ class record_watch {
   std::optional<instant> unchanged_since_;
 
   std::optional<instant> failing_since_;
-  /// Whether a write has failed. A successful read then does not end the outage, because the arbiter may be full or may
-  /// deny writes.
+  /// Whether a write to the arbiter has failed. If so, a successful read does not prove that the arbiter has recovered,
+  /// because it may be full or may deny writes.
   bool has_failed_to_write_{false};
   std::string failure_;
   std::optional<error> obstacle_;

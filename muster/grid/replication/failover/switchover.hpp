@@ -20,7 +20,8 @@ class switchover_runner {
 
   void advance(instant now);
   void handle_confirmation(const result<void>& outcome, instant now);
-  /// Returns true if the master has handed over, and must become a slave.
+  /// Called when the commit of this master's resignation has finished. Returns true if the master has handed over its
+  /// role, and must become a slave.
   [[nodiscard]] bool handle_resignation_stored(const result<void>& outcome, instant now);
 
   [[nodiscard]] bool is_resigning() const { return is_in(stage::resigning); }

@@ -48,8 +48,8 @@ class change_log {
     std::size_t entries_max{0};
     std::size_t bytes_max{0};
     std::size_t bytes_hard_max{0};
-    /// Changes after this serial are kept unless the log exceeds `bytes_hard_max`. A slave may still need them, for
-    /// example.
+    /// Changes after this serial are kept, for example because a slave still needs them, unless the log exceeds
+    /// `bytes_hard_max`.
     serial keep_after;
     /// The last acknowledged change (`history::acknowledged`). Later changes are kept whatever the size of the log.
     serial always_keep_after;

@@ -8,7 +8,7 @@
 namespace muster::replication {
 namespace {
 
-// Key spaces 0 to 255 are the tables of rows.
+// Each checksum includes a number for the kind of record. The row tables use 0 to 255, so other kinds begin at 256.
 constexpr std::uint64_t space_of_changes = 256;
 constexpr std::uint64_t space_of_names = 257;
 

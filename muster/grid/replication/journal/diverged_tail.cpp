@@ -28,8 +28,9 @@ std::uint64_t checksum(byte_view content) {
 }  // namespace
 
 bool may_be_acknowledged(const diverged_tail& tail) noexcept {
-  // The stored `acknowledged` lags behind the replies to callers, so it is used only after an automatic failover. Only
-  // that guarantees that the new master has every acknowledged change.
+  // Assume that any dropped change may have been acknowledged, because the stored `acknowledged` lags behind the
+  // replies to callers. Trust that value only after an automatic failover, which guarantees that the new master has
+  // every acknowledged change.
   return !tail.entries.empty() && (tail.master_term.origin() != term_origin::takeover ||
                                    tail.entries.front().number <= tail.old_history.acknowledged);
 }

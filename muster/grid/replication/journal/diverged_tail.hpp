@@ -14,7 +14,7 @@ namespace muster::replication {
 /// them, so that it can follow that master. `muster db diverged FILE` shows the changes and can apply them again.
 struct diverged_tail {
   std::string replica;               ///< the replica that drops the changes
-  replication::history old_history;  ///< its history before the drop; the tail ends at `old_history.last`
+  replication::history old_history;  ///< the replica's history, including the dropped changes at its end
   term master_term;                  ///< the term of the master that the replica follows instead
   std::vector<log_entry> entries;    ///< the dropped changes, with consecutive numbers
 

@@ -12,7 +12,7 @@
 
 namespace muster::replication {
 
-/// A master that starts with --force gives up the changes that only other replicas have. `term` is the highest term
+/// Records the changes of other replicas that a master gave up by starting with --force. `term` is the highest term
 /// number that the master knew at that start. `last` is the highest serial (change number) of the other replicas.
 struct abandoned_history {
   std::uint64_t term{0};

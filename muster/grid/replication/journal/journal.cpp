@@ -42,8 +42,8 @@ void journal::forget_replica(const replica_info& replica, instant now) {
 }
 
 void journal::mark_term_followed(instant now) {
-  // A master that restarts as a slave uses `previous_terms` to remove an unused term from its history. A slave now
-  // depends on the term, so the term must stay.
+  // Make the current term permanent, because a slave now depends on it. While `previous_terms` is set, a restart as a
+  // slave would remove the term from the history.
   if (!std::exchange(meta_.previous_terms, std::nullopt)) return;
   if (pending_) pending_->after.previous_terms.reset();
   mark_dirty(now);

@@ -28,12 +28,12 @@ class journal {
   [[nodiscard]] const durable_meta& meta() const noexcept { return meta_; }
   [[nodiscard]] const replication::history& history() const noexcept { return meta_.history; }
   [[nodiscard]] const change_log& log() const noexcept { return log_; }
-  /// The value that `history().acknowledged` will have when the step in progress is durable.
+  /// The value that `history().acknowledged` will have when the commit in progress is durable.
   [[nodiscard]] serial acknowledged_once_durable() const noexcept {
     const serial current = meta_.history.acknowledged;
     return pending_ ? std::max(current, pending_->after.history.acknowledged) : current;
   }
-  /// Whether a step is in progress. No other step may begin meanwhile.
+  /// Whether a commit to the store is in progress. No other commit may begin meanwhile.
   [[nodiscard]] bool busy() const noexcept { return pending_.has_value(); }
 
   /// Records that the changes up to `upto` may be reported as successful to those who proposed them. A lower value than
@@ -49,8 +49,8 @@ class journal {
   /// term from its history if the term had no change and no slave (see `durable_meta::previous_terms`). After this
   /// call, the term stays.
   void mark_term_followed(instant now);
-  /// When to begin a step that stores the metadata that has changed only in memory. Returns `instant_never` if there is
-  /// none, or if a step is in progress.
+  /// When to commit the metadata that has changed only in memory. Returns `instant_never` if none has changed, or if a
+  /// commit is in progress.
   [[nodiscard]] instant flush_due() const noexcept;
 
   /// `begin_changes` and `begin_meta` begin a write to the store. `after` is the metadata that the step stores: pass a
@@ -74,10 +74,10 @@ class journal {
     durable_meta after;
     std::vector<log_entry> entries;
     serial trim_below;
-    bool was_dirty{false};  ///< a flush was scheduled when this step began
+    bool was_dirty{false};  ///< there was unstored metadata when this commit began
   };
 
-  /// Makes a flush due at `flush_at` at the latest.
+  /// Notes that the metadata has changed in memory, and must be stored by `flush_at`.
   void mark_dirty(instant flush_at);
   commit begin(commit out, durable_meta after, std::vector<log_entry> entries);
 
@@ -85,7 +85,7 @@ class journal {
   durable_meta meta_;
   change_log log_;
   std::optional<step> pending_;
-  std::optional<instant> flush_at_;  ///< set while `meta_` has a value that no step has stored
+  std::optional<instant> flush_at_;  ///< when to store `meta_`; set only while it has unstored changes
 };
 
 }  // namespace muster::replication

@@ -54,7 +54,8 @@ std::optional<log_shipper::objection> log_shipper::reason_to_refuse(const open& 
     }
     if (is_name_taken) return objection{refusal::duplicate_name, duplicate_name_message(received.from.name)};
     if (verdict.refused) return objection{*verdict.refused, verdict.message};
-    // A master whose disk was restored from a snapshot reuses serials within its term. Only the checksums reveal that.
+    // Compare the checksum of the slave's last change with this master's log. A master whose disk was restored from a
+    // snapshot reuses serials within its term, and only the checksums reveal that.
     const auto& slave = received.from;
     const auto own_change = shared_.journal.log().checksum_of(slave.history.last);
     if (!verdict.has_tail && own_change && slave.evidence.last_change.value_or(*own_change) != *own_change) {
@@ -138,7 +139,7 @@ void log_shipper::admit(peer_id from, const open& received, const follow_verdict
   if (const auto found = join_not_before_.find(slave.info.name); found != join_not_before_.end()) {
     slave.join_not_before = found->second;
   }
-  slave.matched = verdict.fork;  // the last change that both have
+  slave.matched = verdict.fork;  // the last change that slave and master have in common
   // A slave that has missed more than `log_entries_max` changes gets a snapshot, even if the log happens to hold them
   // all. The snapshot is faster. A slave that holds changes which this replica lacks (`has_tail`) also gets one.
   const std::uint64_t missed = shared_.history().last.value() - verdict.fork.value();

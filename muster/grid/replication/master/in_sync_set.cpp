@@ -13,8 +13,9 @@ in_sync_set::in_sync_set(shared_state& shared, const log_shipper& shipper, const
       maximal_{won.record.slaves},
       renewed_at_{claimed_at} {
   std::erase(expected_, won.former_holder);
-  // While the record `is_founding`, any replica may take over. This placeholder matches no session, so the master
-  // acknowledges nothing until its first renewal has removed it.
+  // In a new grid (`is_founding`) any replica may take over, so the master must not acknowledge changes yet. Add a
+  // placeholder slave that is never active: it blocks acknowledgements until the first renewal of the record removes
+  // it.
   if (won.record.is_founding) maximal_.emplace_back();
 }
 
@@ -24,7 +25,8 @@ bool in_sync_set::lacks_slave() const {
 
 std::vector<listed_replica> in_sync_set::wanted(instant now) const {
   auto out = shipper_.listable_slaves(inherited_);
-  // With too few slaves no change is acknowledged, so disconnected slaves miss nothing and may stay listed.
+  // Keep disconnected slaves listed as in sync while too few slaves are active. No change is acknowledged then, so they
+  // miss nothing.
   const bool keeps_all = shipper_.active_count() < shared_.options.active_slaves_min;
   for (const auto& slave : maximal_) {
     if (slave.name.empty() || std::ranges::count(out, slave.name, &listed_replica::name) != 0) continue;
@@ -52,8 +54,8 @@ void in_sync_set::check_leadership(const std::optional<conditions::arbiter_fault
   shared_.report(event_kind::takeover_trouble, shared_.options.name, shared_.text_of(*unconfirmed_));
 }
 
-// The time at which the leadership counts as unconfirmed. It is well before a slave finds the record expired, so that
-// this master has ended its allocations by then.
+// When this master, unless it renews the arbiter's record, must assume that it may be replaced. This is well before a
+// slave may take over, so that the master has time to release the objects that clients have allocated.
 instant in_sync_set::renewal_overdue_at() const noexcept {
   return renewed_at_ + shared_.options.takeover_timeout * 4 / 5;
 }

@@ -18,16 +18,18 @@ class in_sync_set {
   /// began.
   in_sync_set(shared_state& shared, const log_shipper& shipper, const claim& won, instant claimed_at);
 
-  /// The slaves that the record should list now.
+  /// The slaves that the arbiter's record should now list as in sync.
   [[nodiscard]] std::vector<listed_replica> wanted(instant now) const;
-  /// Adds `slaves` to the set. Call it before they are written to the record (rule 2). If the set grew only afterwards,
-  /// the write could time out and still be applied. The master would acknowledge a change without the new slave, and
-  /// that listed slave could take over and lose it.
+  /// Adds `slaves` to the set. Call it before they are written to the arbiter's record (rule 2 in takeover.md). If the
+  /// set grew only afterwards, the write could time out and still be applied. The master would acknowledge a change
+  /// without the new slave, and that listed slave could take over and lose it.
   void handle_writing(const std::vector<listed_replica>& slaves);
-  /// Shrinks the set to `slaves`. Call it when the arbiter has confirmed a write that began at `called_at` (rule 1). If
-  /// the set shrank earlier, the write could fail, and a slave that is still listed would miss acknowledged changes.
+  /// Shrinks the set to `slaves`. Call it when the arbiter has confirmed a write that began at `called_at` (rule 1 in
+  /// takeover.md). If the set shrank earlier, the write could fail, and a slave that is still listed would miss
+  /// acknowledged changes.
   void handle_written(const std::vector<listed_replica>& slaves, instant called_at);
-  /// Sets `unconfirmed` if the record's renewal is overdue while a listed slave is not active. Otherwise clears it.
+  /// Marks this master's leadership as unconfirmed if its renewal of the arbiter's record is overdue while an in-sync
+  /// slave is not active. Otherwise clears that mark.
   void check_leadership(const std::optional<conditions::arbiter_fault>& arbiter, instant now);
 
   [[nodiscard]] const std::vector<listed_replica>& maximal() const noexcept { return maximal_; }
@@ -37,7 +39,7 @@ class in_sync_set {
   [[nodiscard]] const std::optional<conditions::leadership_unconfirmed>& unconfirmed() const noexcept {
     return unconfirmed_;
   }
-  /// The first time after `now` at which `wanted` or `unconfirmed` changes by itself.
+  /// The next time after `now` at which a timeout may change the result of `wanted` or `unconfirmed`.
   [[nodiscard]] instant next_deadline(instant now) const noexcept;
 
  private:
@@ -48,7 +50,8 @@ class in_sync_set {
   /// The last serial at the start of this term. An earlier master may have acknowledged any change up to it, without
   /// this master knowing.
   const serial inherited_{};
-  /// The old master's slaves stay listed until `arrival_deadline_`, so that they have time to find the new one.
+  /// The old master's slaves. They stay in the arbiter's record until `arrival_deadline_`, so that they have time to
+  /// find the new master.
   std::vector<listed_replica> expected_;
   const instant arrival_deadline_{};
   std::vector<listed_replica> maximal_;

@@ -98,8 +98,8 @@ void leader::begin_batch(instant now) {
     batch_start_time_ = now;
     durable_meta after = shared_.journal.meta();
     after.history.last = batch.entries.back().number;
-    // A master that restarts as a slave uses `previous_terms` to remove an unused term from its history. This batch
-    // uses the term, so the term must stay.
+    // Make the current term permanent, because it now has a change. While `previous_terms` is set, a restart as a slave
+    // would remove the term from the history.
     after.previous_terms.reset();
     if (!answers_wait_for_slaves() && shared_.options.active_slaves_min == 0) {
       // Callers are answered as soon as the commit is durable, so the commit itself must mark its changes acknowledged.
@@ -143,14 +143,15 @@ void leader::advance(instant now) {
   if (!shared_.is_master_now()) return;
   const std::size_t active_slaves = slaves_.active_count();
   if (active_slaves < std::exchange(last_active_slave_count_, active_slaves)) {
-    search_.hurry(now);  // a slave has left, and may follow another master now
+    search_.hurry(now);  // search for another master, because the slave that left may be following one
   }
   leadership_.advance(now);
   if (is_verifying()) return;
   const serial held_by_all_slaves = slaves_.matched_by_all();
   if (shared_.phase() == phase::read_only) {
     // A master that was started with --readonly must not mark changes as acknowledged. It may run on the database of a
-    // former slave, whose last changes may never have been acknowledged. Only barriers wait here.
+    // former slave, whose last changes may never have been acknowledged. It accepts no changes, so only barriers need
+    // an answer.
     proposals_.release(shared_.history().last);
     return;
   }

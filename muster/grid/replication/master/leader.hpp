@@ -24,19 +24,22 @@ class leader {
   /// Begins to accept changes. This master's term (its numbered period as master) must already be stored on disk.
   void start(instant now);
   void handle_proposal(ticket id, bytes change, instant now);
-  /// A barrier changes nothing. It is answered once all earlier changes are acknowledged, and after a leadership check.
+  /// Adds a barrier: a request that changes nothing. It is answered once all earlier changes are acknowledged and this
+  /// replica has confirmed that it is still the master.
   void handle_barrier(ticket id, instant now);
   /// Called when the store has committed the current batch, or has failed to.
   void handle_committed(const result<void>& outcome, instant now);
   /// Asks the other replicas whether one has become the master, because this process was paused or could not be found.
   /// Until they have answered, or a time limit has passed, the leader neither commits changes nor answers callers.
   void verify_still_master(instant now);
-  /// Searches for the other replicas now, and calls `verify_still_master` for the first change or barrier.
+  /// Searches for another master now, and again when the first change or barrier arrives. That request waits for the
+  /// search.
   void verify_at_first_call(instant now);
-  /// Begins a leadership check and a search for a higher term. Unlike `verify_still_master`, it holds up no caller.
+  /// Begins to confirm that this replica is still the master, with a `leadership_check` and a search for a higher term.
+  /// Unlike `verify_still_master`, it does not delay requests meanwhile.
   void begin_term_check(instant now);
-  /// Whether the check and the search of `begin_term_check` have both ended. If the search finds a higher term, the
-  /// master steps down instead.
+  /// Whether `begin_term_check` has finished confirming that this replica is still the master. If it finds a higher
+  /// term, the master steps down instead.
   [[nodiscard]] bool has_passed_term_check(instant now) const noexcept {
     return leadership_.answered() >= term_check_ && search_.round().is_over(now);
   }
@@ -58,7 +61,7 @@ class leader {
   enum class verification : std::uint8_t {
     not_needed,
     due_at_first_call,
-    running,  ///< `verify_still_master` was called, and `search_` is not over yet
+    running,  ///< the master is asking the other replicas whether it has been replaced
   };
 
   [[nodiscard]] bool is_verifying() const noexcept { return verification_ == verification::running; }

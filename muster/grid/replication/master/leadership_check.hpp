@@ -35,7 +35,7 @@ class leadership_check {
   number begun_{0};
   number answered_{0};
   instant begun_at_{};
-  std::uint64_t mark_{0};  ///< see `log_shipper::await_echo`
+  std::uint64_t mark_{0};  ///< the version of the replica set that the slaves must echo for the running check to pass
 };
 
 }  // namespace muster::replication

@@ -24,8 +24,8 @@ void log_shipper::close_unknown_session(peer_id from, session_id id) {
 void log_shipper::handle_appended(peer_id from, const appended& received, instant now) {
   slave_session* slave = find(received.session, from);
   if (slave == nullptr) {
-    // Only a master replies. After a switchover, this `closed` message could overtake the one that appoints the
-    // successor.
+    // Only a master closes an unknown session. If a former master did so after a switchover, its `closed` message could
+    // overtake the message that appoints the successor.
     if (shared_.role() == role::master) close_unknown_session(from, received.session);
     return;
   }

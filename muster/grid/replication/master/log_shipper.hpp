@@ -29,7 +29,7 @@ class log_shipper {
   void handle_open(peer_id from, const open& received, instant now);
   void handle_appended(peer_id from, const appended& received, instant now);
   void handle_snapshot_received(peer_id from, const snapshot_received& received, instant now);
-  /// Returns false if the session in `received` is not one of this object's sessions.
+  /// Handles another replica's notice that it has closed a session. Returns false if this object has no such session.
   bool handle_closed(peer_id from, const closed& received, instant now);
   void handle_peer_gone(peer_id peer, instant now);
   void handle_tick(instant now);
@@ -43,7 +43,8 @@ class log_shipper {
   /// Sends each active slave a heartbeat now.
   void ping_active(instant now);
   /// Returns whether each active slave has echoed this version of the replica set, or a later one. Sends the version to
-  /// idle slaves that lack it. Slaves of all releases echo it, so a new version proves that an answer is fresh.
+  /// idle slaves that lack it. The master uses a new version as a nonce to recognize fresh answers, because slaves of
+  /// all releases echo it.
   [[nodiscard]] bool await_echo(std::uint64_t version, instant now);
   [[nodiscard]] bool has_answered_ping(std::string_view name) const;
   /// Ends the session of this slave, if it still has one, and makes it the master.
@@ -66,9 +67,9 @@ class log_shipper {
   /// The slaves that the arbiter's record may list: those that are active, use an arbiter, and have all changes up to
   /// `needed`.
   [[nodiscard]] std::vector<listed_replica> listable_slaves(serial needed) const;
-  /// Whether the last attempt of the slave with this name was refused.
+  /// Whether the last request for a session from the slave with this name was refused.
   [[nodiscard]] bool has_refused(const std::string& name) const { return reported_refusals_.contains(name); }
-  /// See `replica::recent_refusals`.
+  /// The replicas that were recently refused as slaves, as a map from replica name to reason.
   [[nodiscard]] std::map<std::string, std::string> recent_refusals(instant now) const;
   /// The connection to the active slave with this name.
   [[nodiscard]] std::optional<peer_id> peer_of(std::string_view name) const;

@@ -11,9 +11,9 @@ namespace muster::replication {
 /// Why a master must step down, and what it does next.
 struct step_down {
   std::string reason;
-  bool becomes_slave{false};  ///< if false, the replica keeps the master role, but accepts no changes
-  /// Whether the cause is a later master, rather than a split brain or a clone. If that master gives up its role, this
-  /// one may resume.
+  bool becomes_slave{false};  ///< if false, the replica still reports the role master, but accepts no changes
+  /// Whether this master steps down for a master with a higher term, rather than because of a split brain or a cloned
+  /// disk. If that master gives up its role, this one may resume.
   bool has_successor{false};
 };
 

@@ -48,8 +48,8 @@ class proposals {
   void batch_succeeded();
   void batch_failed(const error& cause);
 
-  /// Answers the waiting calls up to change `upto`, in order, and stops at a call whose leadership check has not
-  /// passed. Returns the number of answered calls.
+  /// Answers, in order, the calls that wait for a change up to serial `upto`. Stops at a call that still waits for its
+  /// `leadership_check`. Returns the number of answered calls.
   std::size_t release(serial upto);
   /// Fails waiting calls, oldest first. Stops at the first call that waits for a change outside `first` to `last`.
   void fail_waiting(serial first, serial last, const std::string& reason);
@@ -77,8 +77,8 @@ class proposals {
   shared_state& shared_;
   leadership_check& leadership_;
   std::deque<proposal> queued_;
-  std::vector<answer> staged_;  // in the batch that is being committed
-  std::deque<answer> waiting_;  // sorted by `after`
+  std::vector<answer> staged_;  // the answers for the batch that is being committed
+  std::deque<answer> waiting_;  // the answers that wait for the slaves, sorted by `after`
   std::size_t held_bytes_{0};
 };
 

@@ -59,7 +59,7 @@ struct slave_session {
   std::uint64_t sent_replica_set_version{0};
   std::unique_ptr<snapshot_sender> snapshot;
 
-  /// Whether callers wait for this slave.
+  /// Whether the master waits for this slave's acknowledgement before it reports a change as successful.
   [[nodiscard]] bool must_acknowledge() const noexcept {
     return stage == session_stage::joining || stage == session_stage::active;
   }

@@ -21,8 +21,8 @@ namespace muster::replication {
   return settings.resend_interval * static_cast<duration::rep>(1 + message_bytes / bytes_per_interval);
 }
 
-/// Sends one immutable state to one replica, in chunks. Only a few chunks are in flight at a time; an acknowledgement
-/// makes room for new ones. Chunks are kept only until they are acknowledged.
+/// Sends a snapshot of the database to one replica, in chunks. Only a few chunks are in flight at a time; an
+/// acknowledgement makes room for new ones. Chunks are kept only until they are acknowledged.
 class snapshot_sender {
  public:
   /// `position` says which changes the snapshot contains. `recent` holds the log entries of the changes after

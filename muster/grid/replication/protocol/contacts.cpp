@@ -20,8 +20,8 @@ void contact_book::handle_locators(std::vector<std::string> addresses, std::uint
 
 void contact_book::handle_contact(const contact& latest, std::uint64_t round) {
   constexpr std::size_t rejections_max = 1024;
-  // Ignore an older round. It stops asking when the next round begins, so its "not reached" must not erase a newer
-  // rejection.
+  // Ignore results from an older search round. Such a round is cut short when the next one begins, so its "not reached"
+  // means little and must not erase a newer rejection.
   if (round < rejections_round_) return;
   if (latest.outcome == reach::rejected) rejections_round_ = round;
   std::erase_if(rejections_,

@@ -34,7 +34,7 @@ struct contact {
 /// replicas.
 class contact_book {
  public:
-  /// See `options::locators`.
+  /// `configured` holds the configured endpoints of the grid's replicas (`options::locators`).
   explicit contact_book(std::vector<std::string> configured);
 
   /// Records the addresses to which the configured locator resolved in the search with this `round` number.
@@ -44,10 +44,11 @@ class contact_book {
   /// The addresses that must answer before an empty replica creates a grid.
   [[nodiscard]] const std::vector<std::string>& locators() const noexcept { return locators_; }
 
-  /// Fails if the replica at an address of the configured locator has rejected the search.
+  /// Fails if the replica at an address of the configured locator rejected the connection in the latest search for
+  /// replicas.
   [[nodiscard]] result<void> check_locators() const;
-  /// Fails if a `known` replica has rejected the search. Such a replica is running, so the operator can fix the
-  /// connection instead of giving up its data.
+  /// Fails if a `known` replica rejected the connection in the latest search for replicas. Such a replica is running,
+  /// so the operator can fix the connection instead of giving up its data.
   [[nodiscard]] result<void> check_replicas(const std::vector<replica_info>& known,
                                             const std::vector<self_description>& answers) const;
 

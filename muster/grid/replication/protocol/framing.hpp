@@ -33,7 +33,7 @@ class frame_assembly {
 
  private:
   struct partial_message {
-    std::map<std::uint64_t, bytes> parts;  // by index
+    std::map<std::uint64_t, bytes> parts;  // the parts received so far, by their index in the message
     std::uint64_t part_count{0};
     std::size_t held_bytes{0};
   };

@@ -33,8 +33,8 @@ struct grid_record {
   bool is_founding{false};  ///< no change has been acknowledged yet, so any replica may take over
 
   [[nodiscard]] bool lists(const listed_replica& replica) const;
-  /// Whether the replica is listed and still has the acknowledged changes. A disk restored from a snapshot may lack
-  /// them.
+  /// Whether this record lists the replica as in sync, and the replica really has the acknowledged changes. A listed
+  /// replica may lack them if its disk was restored from a snapshot.
   [[nodiscard]] bool vouches_for(const self_description& replica) const;
   /// The names of the listed replicas, with the holder first.
   [[nodiscard]] std::vector<std::string> names() const;

@@ -78,7 +78,7 @@ struct replica_set {
 /// The data that distinguishes a replica from a clone of it. Only the handshake carries it, and only from 0.4.0 on.
 struct evidence {
   bool has_active_slaves{false};
-  std::optional<std::uint64_t> digest{};       ///< see `store::digest`
+  std::optional<std::uint64_t> digest{};       ///< the sum of the checksums of all rows; see `store::digest`
   std::optional<std::uint64_t> last_change{};  ///< the checksum of change `history::last`, if the log has it
 
   friend bool operator==(const evidence&, const evidence&) = default;
@@ -143,7 +143,7 @@ enum class refusal : std::uint8_t {
   missed_bound,       ///< the other side missed a time limit: open a new session
   log_overrun,        ///< the master's log no longer has the changes that the slave needs: open a new session
   stepped_down,       ///< this master has met another one and accepts no more changes
-  session_unwanted,   ///< e.g. the sender shuts down or rejects a certificate; printed as "asked_to_leave"
+  session_unwanted,   ///< e.g. the sender is shutting down or rejects a certificate; printed as "asked_to_leave"
   storage,            ///< the sender's storage refused a change; the message says why
   cannot_apply,       ///< the sender cannot apply a change or a snapshot
   handed_over,  ///< only in `closed`, and from Muster 0.2 on: the master has resigned, and the receiver succeeds it
@@ -174,7 +174,9 @@ struct opened {
   std::uint8_t version{1};
   catch_up_plan plan{catch_up_plan::log};
   self_description from;
-  replica_set replicas;  ///< the serving replicas; for a copy (since 0.4.0), the sender's known replicas
+  /// The serving replicas. In a session that copies the database, it holds all replicas that the sender knows (since
+  /// 0.4.0).
+  replica_set replicas;
   friend bool operator==(const opened&, const opened&) = default;
 };
 
@@ -182,7 +184,8 @@ struct opened {
 /// changes.
 inline constexpr std::size_t message_entries_max = 65'536;
 
-/// Changes in order, or none (a heartbeat). The slave answers with `appended`.
+/// Carries consecutive changes from the master to a slave; without changes it is a heartbeat. The slave answers with
+/// `appended`.
 struct append {
   session_id session;
   term master_term;
@@ -205,7 +208,7 @@ struct appended {
   friend bool operator==(const appended&, const appended&) = default;
 };
 
-/// A part of a snapshot. The last chunk ends the snapshot. Its content is the digest of all rows as a u64, or empty.
+/// A part of a snapshot. The last chunk carries no rows: its content is the digest of all rows as a u64, or empty.
 struct snapshot_chunk {
   session_id session;
   std::uint64_t index{0};  ///< chunks are numbered from 0

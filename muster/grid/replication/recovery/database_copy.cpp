@@ -63,7 +63,8 @@ bool database_copy::is_source(const self_description& other) const {
 void database_copy::handle_description(peer_id from, const description& received, instant now) {
   search_.handle_description(from, received, now);
   const auto& other = received.from;
-  // An old master may answer under the source's name too. In that case, keep waiting for its successor.
+  // Shorten the search once the source has answered, unless the answer comes from a former master with the source's
+  // name. In that case, keep waiting for its successor.
   const bool is_old_master =
       other.phase == phase::stepped_down || (other.role == role::slave && source_name_ == shared_.options.master_name);
   if (is_source(other) && !is_old_master) search_.end_by(now + shared_.options.discovery_grace);

@@ -23,10 +23,11 @@ namespace muster::replication {
 class database_copy {
  public:
   /// Starts a copy for --initdb-from-replica. It searches for the source by its name, and makes up to three attempts.
-  /// The start that follows decides the replica's role.
+  /// The replica's role is decided afterwards, by the normal startup.
   database_copy(shared_state& shared, std::string source_name, instant now);
   /// Starts a copy on a running replica, with a single attempt over an open connection. Afterwards the replica is a
-  /// slave, whatever role is configured, unless `restores_lost_master` returns true for the copied data.
+  /// slave, whatever role is configured, unless it is a master that has just recovered its corrupt database
+  /// (`restores_lost_master`).
   database_copy(shared_state& shared, const discovery::answer& source, instant now);
 
   void handle_description(peer_id from, const description& received, instant now);

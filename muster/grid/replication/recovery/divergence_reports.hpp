@@ -25,8 +25,9 @@ class divergence_reports {
   struct report {
     std::string name;
     std::string message;
-    bool is_about_rows{false};  ///< the rows differ; the report then lasts until the digests can be compared again
-    instant ends_at;            ///< when the report expires; extended by each description from the other replica
+    /// The two replicas' rows differ; the report then stays until they can be compared again.
+    bool is_about_rows{false};
+    instant ends_at;  ///< when the report expires; extended by each description from the other replica
   };
 
   shared_state& shared_;

@@ -10,7 +10,8 @@ bool redirect_target::has_newer_data(const self_description& other) const {
   const bool is_later = found.is_successor() || found.relation == relation::ahead;
   if (shared_.phase() != phase::stepped_down) return is_later && is_serving_master(other);
   if (other.role == role::slave) return is_later;
-  if (found.relation == relation::rival && found.copy != copy_side::own) return false;  // `other` will step down too
+  // In a split brain `other` will step down too, so do not redirect clients to it.
+  if (found.relation == relation::rival && found.copy != copy_side::own) return false;
   return is_serving_master(other) && reason_to_step_down(shared_.describe_self(), other);
 }
 
@@ -23,7 +24,8 @@ void redirect_target::observe(const self_description& other, instant now) {
 
 void redirect_target::advance(instant now) {
   if (!target_) return;
-  // A replica without a session searches again within this time, so a running target would have answered.
+  // Forget the redirect target after a long silence. This replica searches for the others within that time, so a
+  // running target would have answered.
   const bool is_silent = now >= heard_at_ + 3 * shared_.options.retry_delay_max;
   if (is_silent || shared_.is_master_now() || shared_.phase() == phase::active) target_.reset();
 }

@@ -34,7 +34,7 @@ class rejoin_orders {
     ticket caller;
     uuid id;
     instant deadline;
-    uuid process{};  ///< the incarnation of the first process seen under this name; only it gets the order
+    uuid process{};  ///< the id of the first process seen with the replica's name; only that process is told to rejoin
     peer_id peer{};
   };
   using order_map = std::map<std::string, order>;

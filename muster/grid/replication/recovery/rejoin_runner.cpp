@@ -28,7 +28,8 @@ result<void> rejoin_runner::begin(operation_slot::on_done done, instant now) {
   if (auto allowed = check_role(); !allowed) return allowed;
   shared_.operation.begin(operations::rejoin{stage::searching, now, now + search_time}, std::move(done));
   discovery{}.begin(shared_, now, search_time);
-  // Report the phase `copying`, so that `judge_answer` also accepts a master with another database.
+  // Claim the phase `copying` in the search, because only then is the answer of a master with another database accepted
+  // (see `judge_answer`).
   shared_.effects.discovery->question.from.phase = phase::copying;
   return {};
 }
@@ -106,8 +107,9 @@ result<bool> rejoin_runner::may_copy(bool is_idle, instant now) const {
                     : "several masters; run the command at the master that you want to keep");
   }
   if (const auto allowed = check_role(); !allowed) return fail(allowed.error());
-  // The copy gets a new disk id, and the master acknowledges nothing until it has removed the old id from the arbiter's
-  // record. So a slave in sync leaves only after it has seen that the master can still write the record.
+  // An in-sync slave rejoins only after it has seen that the master can still write to the arbiter. The rejoin gives
+  // the slave a new disk id, and the master acknowledges nothing until it has removed the old id from the arbiter's
+  // record.
   const bool may_be_listed =
       shared_.options.has_arbiter && shared_.phase() == phase::active && !shared_.journal.meta().disk.is_none();
   if (may_be_listed && !arbiter_.has_changed_since(progress.began_at)) {

@@ -9,8 +9,8 @@ namespace muster::replication {
 
 inline constexpr duration rejoin_stage_timeout = std::chrono::seconds{30};
 
-/// Runs `muster replicas rejoin` on the replica that it names, except for the copy itself. The order comes from a
-/// master, or from a caller.
+/// Runs `muster replicas rejoin` on the replica that rejoins; the state `copying` transfers the data. The command comes
+/// through a master, or directly from the operator.
 ///
 ///     [searching] -> awaiting_idle -> copying -> catching_up
 ///
@@ -20,8 +20,8 @@ class rejoin_runner {
   rejoin_runner(shared_state& shared, const record_watch& arbiter) noexcept : shared_{shared}, arbiter_{arbiter} {}
 
   [[nodiscard]] result<void> begin(operation_slot::on_done done, instant now);
-  /// Handles a master's order, which the master repeats until it has the outcome. `own_master` is the master that this
-  /// replica follows.
+  /// Handles a master's order to rejoin, which the master repeats until it has the outcome. `own_master` is the master
+  /// that this replica follows.
   void handle_order(peer_id from, const rejoin& order, const std::optional<replica_info>& own_master, instant now);
   void handle_description(peer_id from, const self_description& other);
   void handle_peer_gone(peer_id peer);
@@ -37,7 +37,8 @@ class rejoin_runner {
 
   [[nodiscard]] operations::rejoin* running() const { return shared_.operation.get<operations::rejoin>(); }
   [[nodiscard]] result<void> check_role() const;
-  /// Whether the copy may begin now. An error ends the rejoin.
+  /// Whether the rejoining replica may begin to copy the master's database now; false means that it must wait. An error
+  /// ends the rejoin.
   [[nodiscard]] result<bool> may_copy(bool is_idle, instant now) const;
   void await_master(instant now);
   void answer_order(peer_id to, uuid order, const std::optional<result<void>>& outcome) const;
@@ -46,7 +47,7 @@ class rejoin_runner {
   const record_watch& arbiter_;
   uuid last_order_;
   std::optional<result<void>> last_order_outcome_;
-  uuid rejected_order_;  ///< the latest order that arrived while another operation was running
+  uuid rejected_order_;  ///< the last order to rejoin that was rejected because another operation was running
   result<void> rejection_;
 };
 

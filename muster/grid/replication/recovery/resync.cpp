@@ -18,7 +18,8 @@ bool is_call_of_former_grid(const shared_state& own, const describe& received) {
 }
 
 bool can_restore_from(const shared_state& own, const self_description& other) {
-  // With an arbiter, the master is not restored in this way, because a slave that is in sync takes over.
+  // With an arbiter, a master does not restore its corrupt database from a slave, because an in-sync slave takes over
+  // instead.
   return !own.options.has_arbiter && other.role == role::slave && other.phase == phase::searching &&
          restores_lost_master(own.journal.meta(), other.history);
 }

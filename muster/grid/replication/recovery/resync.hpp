@@ -8,8 +8,8 @@ namespace muster::replication {
 // two cases that need one.
 
 /// Whether `received` comes from this replica's former grid, after this replica has lost its disk and created an empty
-/// grid. The sender remembers this replica's name or lists its address. This replica then returns to that grid as a
-/// slave.
+/// grid. That grid is recognized because the message lists this replica's name. If so, this replica returns to that
+/// grid as a slave.
 [[nodiscard]] bool is_call_of_former_grid(const shared_state& own, const describe& received);
 
 /// Whether this master has set its corrupt database aside, and `other` is a slave with all its changes.

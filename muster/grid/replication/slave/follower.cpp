@@ -91,7 +91,8 @@ bool follower::is_copy_of_other_master(const self_description& master) const {
     const auto found = compare(master.history, other.history);
     if (!is_serving_master(other) || !found.has_same_database()) return false;
     if (found.has_same_terms()) return outranks_twin(other, master);
-    // In a split brain between a copy and its original, a slave of the original stays with the original.
+    // In a split brain between a cloned database and its original, a slave with the original's data ignores the clone's
+    // master.
     const bool is_of_original = compare(shared_.history(), master.history).copy == copy_side::other;
     return is_stray_copy(master, other) ||
            (found.copy == copy_side::own && is_of_original && other.evidence.has_active_slaves);
@@ -241,8 +242,8 @@ void follower::handle_opened(peer_id from, const opened& received, instant now) 
   shared_.memory.last_master = received.from.name;
   has_seen_master_exit_ = false;
   calling_copy_.reset();
-  // A master without an arbiter does not update the record. So this slave takes a new disk id, which the record does
-  // not list.
+  // If the master uses no arbiter, take a new disk id, so that the arbiter's record no longer counts this slave as in
+  // sync. Such a master does not keep the record up to date.
   if (shared_.options.has_arbiter && upstream_.replica.disk.is_none()) shared_.disk = uuid::random(shared_.random);
   shared_.set_replicas(received.replicas.master_first, received.replicas.replicas);
   shared_.report(
@@ -315,7 +316,8 @@ void follower::observe(const self_description& other, instant now) {
     } else if (is_suitable(other)) {
       shared_.journal.remember_replica({other.name, other.endpoints}, now);
     }
-    // A new master is waiting for this slave, so restart the search instead of finishing one that began too early.
+    // A master with a new term has announced itself, and waits for its slaves. Restart the search at once, because a
+    // search that began before it served may miss it.
     const bool is_looking = stage_ == stage::backing_off || stage_ == stage::searching;
     if (shared_.options.has_arbiter && is_looking && other.history.terms.current().number > announced_term_.number) {
       announced_term_ = other.history.terms.current();

@@ -39,7 +39,7 @@ class follower {
   void handle_refused(peer_id from, const refused& received, instant now);
   void handle_append(peer_id from, append received, instant now);
   void handle_snapshot_chunk(peer_id from, snapshot_chunk received, instant now);
-  /// Returns whether the message has ended the current session.
+  /// Handles a master's notice that it has closed a session. Returns whether that was the current session.
   bool handle_closed(peer_id from, const closed& received, instant now);
   void handle_peer_gone(peer_id peer, instant now);
   void handle_tail_saved(const result<std::string>& outcome, instant now);
@@ -53,7 +53,7 @@ class follower {
   void observe(const self_description& other, instant now);
   /// Announces this replica's new endpoints.
   void announce_endpoints(instant now);
-  /// Delays the end of any search, and so the opening of a session, until `end`.
+  /// Keeps any search for a master running until `end`, so that the slave opens no session before then.
   void hold_search_until(instant end) noexcept { search_held_until_ = end; }
   void stop();
   /// Stops following, because this replica is about to become the master. Call `start` to follow again.
@@ -98,8 +98,8 @@ class follower {
   };
   enum class write_kind : std::uint8_t { nothing, terms, changes, chunk, snapshot };
 
-  /// A master on a copy of this replica's database that has contacted this slave. It may be only a test of a restore,
-  /// so its address is not stored.
+  /// A master that has contacted this slave, and runs on a restored or cloned copy of its database. Its address is not
+  /// stored on disk, because an operator may only be testing a restore.
   struct calling_copy {
     self_description master;
     std::uint64_t round{0};  ///< the last search round that began before this master first made contact
@@ -120,10 +120,10 @@ class follower {
     bool is_active{false};             ///< the master has said that this slave has caught up
   };
 
-  // follower.cpp: from searching to an open session
+  // Finding a master and opening a session (in follower.cpp):
   void search(instant now);
-  /// Makes the next search follow soon, because a master has announced itself during this one. This search may have
-  /// asked that master before it served, and may now be waiting only for dead addresses.
+  /// Called when a master announces itself during a search. Makes the next search begin soon, because the current one
+  /// may have asked that master before it was serving.
   void hurry_search_for(const self_description& master, instant now);
   void back_off(instant now);
   void finish_search(instant now);
@@ -144,7 +144,7 @@ class follower {
   void begin_session(instant now);
   void become_refused(event_kind kind, const std::string& replica, const std::string& text, instant now);
 
-  // follower_session.cpp: an open session
+  // Handling an open session (in follower_session.cpp):
   [[nodiscard]] bool in_session(session_id id, peer_id from) const;
   /// The metadata to store before the first acknowledgement in a session.
   [[nodiscard]] durable_meta meta_as_slave() const;

@@ -7,7 +7,7 @@
 namespace muster::replication {
 
 bool snapshot_receiver::offer(snapshot_chunk&& chunk) {
-  // A correct sender has only a few chunks in flight, so a chunk far ahead is ignored.
+  // Chunks this far ahead of the next expected one are ignored, because a correct sender has only a few in flight.
   constexpr std::uint64_t early_chunks_max = 64;
   if (chunk.index < next_index_) return false;
   if (chunk.index < next_index_ + early_chunks_max) {
@@ -35,7 +35,7 @@ result<commit> snapshot_receiver::begin_commit(const snapshot_chunk& chunk, dura
   }
   if (const auto whole = finish(chunk); !whole) return reject("is inconsistent", whole.error());
   after.history = chunk.history;
-  after.previous_terms.reset();  // this field and the next two describe the database that is being replaced
+  after.previous_terms.reset();  // clear the fields that describe the database being replaced
   after.abandoned.reset();
   after.lost.reset();
   return shared_.journal.begin_replacement_swap(is_first, std::move(after), chunk.recent);
@@ -62,7 +62,7 @@ result<void> snapshot_receiver::finish(const snapshot_chunk& last_chunk) {
   if (snapshot_history.database != database_) {
     return fail(errc::corrupt, "its database id differs from the one that the sender announced");
   }
-  // A snapshot must carry the id of its database; `has_database` checks that.
+  // Reject a snapshot that has no database id, or does not have one log entry for each unacknowledged change.
   if (!snapshot_history.has_database() ||
       snapshot_history.last.value() - snapshot_history.acknowledged.value() != last_chunk.recent.size()) {
     return fail(errc::corrupt, "the snapshot's log should end at change {}, but it includes {} changes after {}",

@@ -9,7 +9,7 @@
 namespace muster::replication {
 
 bool tail_saver::begin(serial fork, const self_description& sender, bool given_up) {
-  if (shared_.is_saving_file) return true;  // an earlier session has begun the write, and this one waits for it too
+  if (shared_.is_saving_file) return true;  // an earlier session is already saving the file, so wait for it
   const change_log& log = shared_.journal.log();
   auto message = fmt::format("this replica drops changes {} to {}, which '{}' does not have", next(fork),
                              shared_.history().last, sender.name);

@@ -6,7 +6,8 @@
 
 namespace muster::replication {
 
-/// Saves a replica's `diverged_tail` to a file before a snapshot replaces its data, and tells the operator about it.
+/// Saves the changes that only this replica has (its `diverged_tail`) to a file before a snapshot replaces its data,
+/// and logs that for the operator.
 class tail_saver {
  public:
   explicit tail_saver(shared_state& shared) noexcept : shared_{shared} {}

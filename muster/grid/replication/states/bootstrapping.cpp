@@ -27,8 +27,8 @@ result<void> check_bootstrap(const shared_state& shared, const record_watch& arb
 void bootstrapping::begin_asking(instant now) {
   shared_.emptiness.forget_answers();
   first_round_ = shared_.memory.last_discovery_round + 1;
-  // Allow time for several searches. A server that has just started answers only after its own first search, and an
-  // unreachable server makes each search run until its timeout.
+  // Allow time for several searches. A replica that has just started answers only after its own first search, and an
+  // unreachable replica makes each search run until its timeout.
   gives_up_at_ = now + 4 * shared_.options.discovery_timeout;
 }
 

@@ -26,7 +26,8 @@ class bootstrapping final : public role_state {
   void handle_message(peer_id from, message& received, instant now) override;
   void observe(const self_description& other, instant now) override;
   void handle_discovery_complete(std::uint64_t round) override { search_.handle_complete(round); }
-  /// Whether this search began after the replica became a candidate. Answers to earlier searches prove nothing.
+  /// Whether the search with this `round` number began after this replica started to bootstrap. Only answers to such a
+  /// search prove that the other replicas are empty.
   [[nodiscard]] bool counts_round(std::uint64_t round) const noexcept { return round >= first_round_; }
 
   [[nodiscard]] instant next_deadline() const override {

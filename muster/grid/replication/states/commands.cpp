@@ -36,7 +36,8 @@ result<void> commands::check_promotion_at_master(const std::string& successor, b
 result<void> commands::check_promotion_at_slave(const std::string& successor) const {
   const auto& name = shared_.options.name;
   auto* const slave = machine_.in<following>();
-  // When a rejoin is cancelled during its copy, the replica returns to `following`, and the promotion begins there.
+  // Allow the promotion if it cancels a rejoin that is copying the master's database. The replica then returns to the
+  // state `following`, where the promotion begins.
   const auto* const running = shared_.operation.get<operations::rejoin>();
   const bool cancels_copy = running != nullptr && running->reached >= operations::rejoin::stage::copying;
   if ((slave == nullptr && !cancels_copy) || !shared_.history().has_database()) {

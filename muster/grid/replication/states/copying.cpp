@@ -74,7 +74,8 @@ void copying::finish_resync(const result<void>& outcome, instant now) {
                                source, outcome.error().message));
     return leave(to::starting::in(entry_.former_role, shared_.options));
   }
-  if (former_database_.is_none()) {  // the database was corrupt, and the copy has stored the next role
+  // A corrupt database was replaced, so start in the role that was stored along with the new data.
+  if (former_database_.is_none()) {
     return leave(to::starting::in(shared_.journal.meta().last_role.value_or(role::slave), shared_.options));
   }
   shared_.memory.abandoned_database = former_database_;

@@ -38,12 +38,13 @@ class copying final : public role_state {
   void begin_rejoin_copy(const std::string& backup_note, instant now);
   void finish_rejoin(const result<void>& outcome, instant now);
   void finish_resync(const result<void>& outcome, instant now);
-  /// Replaces the known replicas with those of the source. Called after a copy of another grid's database.
+  /// Replaces the list of known replicas with the list of the replica whose database was copied. Called if that
+  /// database belongs to another grid.
   void adopt_replicas_of_source(instant now);
 
   const to::copying entry_;
   const uuid former_database_{shared_.history().database};
-  std::optional<database_copy> copy_;  ///< empty during the backup
+  std::optional<database_copy> copy_;  ///< the running transfer; empty while the old database is being backed up
 };
 
 }  // namespace muster::replication

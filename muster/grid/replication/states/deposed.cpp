@@ -10,8 +10,8 @@ void deposed::handle_tick(instant now) {
   if (search_.round().is_over(now)) {
     search_.round().cancel();
     auto others = search_.round().descriptions();
-    // Resume as master only while the store is idle. If the transition had to wait for a write, the answers could be
-    // outdated by then.
+    // Resume as master only while no write is in progress. Otherwise the state change would wait for that write, and
+    // the search results could be outdated by then.
     if (cause_.has_successor && shared_.is_store_idle() &&
         is_role_vacant(shared_.describe_self(), shared_.journal.meta(), others, shared_.options)) {
       leave(to::starting{.as = to::starting::cause::vacancy, .others = std::move(others)});
@@ -28,7 +28,8 @@ void deposed::handle_message(peer_id from, message& received, instant now) {
 void deposed::observe(const self_description& other, instant now) {
   const auto found = search_.observe(other, now);
   if (!found) return;
-  // Update the reason: the operator may have chosen another master meanwhile, which makes the old advice wrong.
+  // Update the reported reason for stepping down: the operator may have chosen another master meanwhile, which makes
+  // the old advice wrong.
   if (found->becomes_slave || (found->has_successor && is_serving_master(other))) cause_.reason = found->reason;
   if (!found->becomes_slave) return;
   shipper_.end_term(refusal::not_master, found->reason);

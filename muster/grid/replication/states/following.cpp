@@ -13,8 +13,8 @@ void following::enter(instant now) {
 void following::advance(instant now) {
   const auto* switchover = shared_.operation.get<operations::switchover>();
   if (switchover != nullptr && phase() == phase::active) {
-    // Finish now, even if another replica has become the master. A timeout would leave the outcome unknown, and the
-    // command's retry would then depose that master.
+    // This former master follows a master again, so finish the switchover, even if that master is not the chosen
+    // successor. A timeout would leave the outcome unknown, and the command's retry would then depose that master.
     const auto master = shared_.memory.last_master.value_or("");
     shared_.operation.finish(master == switchover->successor
                                  ? result<void>{}
@@ -66,8 +66,9 @@ void following::handle_message(peer_id from, message& received, instant now) {
 
 void following::handle_closed(peer_id from, const closed& received, instant now) {
   if (!follower_.handle_closed(from, received, now) || received.reason != refusal::handed_over) return;
-  // The master has already resigned, so this promotion takes precedence. If this replica's own switchover is still
-  // running, it has succeeded: the successor is handing the role straight back.
+  // The master has resigned in favour of this replica, so the promotion replaces any running operation. If that
+  // operation is this replica's own switchover, report success: its successor took over, and is handing the role
+  // straight back.
   if (shared_.operation.get<operations::switchover>() != nullptr) shared_.operation.finish({});
   shared_.operation.cancel_for_promotion();
   shared_.operation.begin(operations::promotion{election_reason::switchover});

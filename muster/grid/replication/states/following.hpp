@@ -29,8 +29,8 @@ class following final : public role_state {
   void stop(refusal reason, const error& cause) override;
 
   [[nodiscard]] instant next_deadline() const override;
-  /// The replica must not leave this state while a claim is in flight. If it began a copy, the arbiter could make it
-  /// the master halfway through.
+  /// False while this slave's claim to the master role is in flight to the arbiter. If the slave began to copy a
+  /// database then, the arbiter could make it the master halfway through.
   [[nodiscard]] bool is_idle() const override { return !election_ || !election_->is_claiming(); }
   [[nodiscard]] replication::role role() const override { return role::slave; }
   [[nodiscard]] replication::phase phase() const override { return follower_.current_phase(); }

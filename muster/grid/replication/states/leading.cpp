@@ -35,7 +35,7 @@ void leading::advance(instant now) {
   switchover_.advance(now);
   if (!renewal_) return;
   renewal_->advance(now);
-  leader_.advance(now);  // run again, because the renewal may have found the leadership lost or confirmed
+  leader_.advance(now);  // again, because `renewal_` may have just confirmed or doubted the leadership
 }
 
 void leading::observe(const self_description& other, instant now) {

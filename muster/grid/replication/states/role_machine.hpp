@@ -31,10 +31,10 @@ class role_machine final : public state_view {
   [[nodiscard]] State* in() noexcept {
     return is_leaving() ? nullptr : std::get_if<State>(&state_);
   }
-  /// The state that gets the outcome of the pending write.
+  /// The state that began the pending write, and so receives its outcome.
   [[nodiscard]] role_state& writer() noexcept { return *current_; }
   [[nodiscard]] bool is_halted() const noexcept { return halt_ || std::holds_alternative<halted>(state_); }
-  /// Whether the replica may `become` another state now, to copy a database.
+  /// Whether the replica may leave its current state now in order to copy another replica's database.
   [[nodiscard]] bool is_idle() { return active().is_idle() && !parts_.shared.is_writing(); }
 
   [[nodiscard]] replication::role role() const override { return current_->role(); }

@@ -212,13 +212,14 @@ void starting::store_role() {
 
 void starting::handle_committed(write_purpose /*purpose*/, const result<void>& outcome, instant now) {
   const auto& name = shared_.options.name;
-  if (!outcome && outcome.error().code == errc::io_error) return;  // the replica halts
+  if (!outcome && outcome.error().code == errc::io_error) return;  // the caller halts the replica
   if (!outcome && role() == role::master) {
     const auto text = fmt::format("the replica cannot store its role: {}", outcome.error().message);
     return is_promotion() ? fall_back_to_slave(text, now) : refuse(text);
   }
   if (!outcome) {
-    // The slave can still serve its data. It stores the role later, before it follows a master.
+    // Continue the start although the role was not stored, because the slave can still serve its data. It stores the
+    // role later, before it follows a master.
     shared_.report(
         event_kind::storage_refused, name,
         fmt::format("the slave role cannot be stored, but the start continues: {}", outcome.error().message));
@@ -247,8 +248,8 @@ void starting::fall_back_to_slave(const std::string& objection, instant now) {
     shared_.operation.finish(fail(errc::conflict, "'{}' {}: {}", name,
                                   is_bootstrap ? "has not created a grid" : "stays a slave", objection));
   }
-  // Back off, because this replica's disk may be full. Repeated claims would keep the arbiter's record from expiring,
-  // so no other slave could take over.
+  // Stay out of elections for a while, because the cause may be a full disk. If this replica kept claiming the
+  // arbiter's record, the record would never expire, and no other slave could take over.
   leave(to::starting{.election_backoff_end = now + 2 * shared_.options.takeover_timeout});
 }
 

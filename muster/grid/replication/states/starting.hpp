@@ -47,11 +47,11 @@ class starting final : public role_state {
   /// accepting changes.
   [[nodiscard]] result<void> check_rejections(start_kind kind, const std::vector<self_description>& others) const;
   [[nodiscard]] bool may_yield_to(const self_description& other) const;
-  /// Whether the slave `other` knows a later term, and that term's master may be one of the replicas that did not
-  /// answer.
+  /// Whether this former master should wait for its successor instead of exiting. That is so if the slave `other` knows
+  /// a later term, whose master may be one of the replicas that did not answer.
   [[nodiscard]] bool may_await_successor(const self_description& other) const;
-  /// Whether a restarting master has met a slave that is being promoted. That slave withdraws if it has heard this
-  /// master, so the grid would be left without one if this master withdrew too.
+  /// Whether a restarting master must wait for the outcome of a slave's concurrent promotion. That slave gives up if it
+  /// has heard from this master, so the grid would have no master if this one gave up too.
   [[nodiscard]] bool must_await_candidate(const std::vector<self_description>& others) const;
   void store_role_of_master();
   void store_role();

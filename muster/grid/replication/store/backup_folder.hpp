@@ -21,8 +21,8 @@ struct backup_heading {
 [[nodiscard]] result<std::uint64_t> write_backup(const std::filesystem::path& folder, const backup_heading& heading,
                                                  const row_source& rows);
 
-// Empty marker files beside the database tell `muster db backup` that the replica is stale, and tell the replica when
-// it was backed up. They are only informational, so a failure to write one is ignored.
+// Two empty marker files lie beside the database. One tells `muster db backup` that the replica is stale, and the other
+// tells the replica when it was last backed up. They are only informational, so a failure to write one is ignored.
 
 void mark_outdated(const std::filesystem::path& database, bool is_outdated);
 [[nodiscard]] bool is_marked_outdated(const std::filesystem::path& database);

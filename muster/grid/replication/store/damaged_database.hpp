@@ -11,7 +11,8 @@
 /// corrupt file in the directory, and return its new name.
 namespace muster::os {
 
-/// Rewrites the database without its corrupt part. Fails with `corrupt` if the replica needs that part.
+/// Rewrites the database without its corrupt parts, such as old log entries. Fails with `corrupt` if the replica needs
+/// one of those parts.
 [[nodiscard]] result<std::filesystem::path> drop_harmless_damage(const data_directory& directory);
 
 /// The database's metadata, if its checksum is valid. If the database is a copy, the metadata is marked as restored.

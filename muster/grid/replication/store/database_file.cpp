@@ -111,7 +111,8 @@ result<std::uint64_t> database_file::finish(const std::filesystem::path& kept_as
     (void)!::fchown(env_.file(), status.st_uid, status.st_gid);
     (void)::fchmod(env_.file(), status.st_mode & ACCESSPERMS);
     if (auto kept = kept_as.empty() ? result<void>{} : keep_file(final_name, kept_as); !kept) return fail(kept.error());
-    // Remove LMDB's lock file, because it belongs to the former file, which a command may still be reading.
+    // Remove LMDB's lock file, so that the new database gets its own. A `muster db` command that still reads the old
+    // database may be using it.
     ::unlink((directory_ / "lock.mdb").c_str());
   } else if (errno != ENOENT) {
     return storage_failure(errno, fmt::format("cannot read '{}'", final_name.string()));

@@ -13,7 +13,7 @@
 
 namespace muster::os {
 
-/// Passes all rows to its argument, table by table.
+/// A function that calls the given visitor for each row of a database, table by table.
 using row_source = std::function<result<void>(const database_reader::row_visitor&)>;
 
 /// Writes a new `data.mdb`. The file gets that name only when it is complete and durable, so a crash at any instant
@@ -40,7 +40,7 @@ class database_file {
   [[nodiscard]] result<std::uint64_t> write_rows(std::uint64_t generation, const row_source& rows);
   /// Writes a whole table whose keys are names.
   [[nodiscard]] result<void> write_named(const char* table, const std::map<std::string, bytes, std::less<>>& records);
-  /// See `file_identity`.
+  /// The new file's inode number and creation time, which distinguish it from any copy.
   [[nodiscard]] bytes identity() const;
 
   /// Replaces the former file with the new one, and keeps the owner and permissions. Unless `kept_as` is empty, the

@@ -19,7 +19,8 @@ bool has_stock_tables(const std::map<std::string, lmdb::tree>& tables) {
 }
 
 std::uint64_t format_in(byte_view stored) {
-  // If the checksum matches the current format's record, a different version number is corruption, not a later format.
+  // Trust the checksum over the version number. If the checksum is that of the current format's record, any other
+  // version number is corrupt, and does not mean a later format.
   const auto sealed = lmdb::sealed_value::split(stored);
   const auto own = replication::named_checksum(database_format::format_key, database_format::encode_format());
   if (sealed && sealed->checksum == own) return database_format::version;
@@ -166,7 +167,7 @@ result<void> database_reader::read_rows(const row_visitor& visit) {
     if (auto read = read_numbered(name, std::bind_front(replication::row_checksum, number), add); !read) return read;
   }
   if (digest_ && sum != *digest_) return damage("a row is missing or outdated");
-  // Without checksums, rows from a page on the free list cannot be trusted: they may be outdated.
+  // In a database without checksums, fail if a page that was read is marked as free, because its rows may be outdated.
   return !digest_ && pages_.has_met_free_page() ? damage(pages_.check_free_list().error().message) : result<void>{};
 }
 

@@ -24,7 +24,8 @@ class database_reader {
   using row_visitor = std::function<result<void>(std::uint8_t table, std::uint64_t key, byte_view value)>;
   using change_visitor = std::function<result<void>(replication::serial number, byte_view change)>;
 
-  /// Reads the list of tables and the table `meta`. Succeeds for any LMDB file whose last commit is known.
+  /// Opens the database, and reads its list of tables and its table `meta`. Corruption in these does not fail this
+  /// call; `check_metadata` reports it.
   [[nodiscard]] static result<database_reader> open(const std::filesystem::path& directory);
 
   /// Fails with `corrupt` if the list of tables or the table `meta` is corrupt, and with `incompatible` if the format
@@ -32,23 +33,24 @@ class database_reader {
   [[nodiscard]] const result<void>& check_metadata() const noexcept { return front_; }
   /// The format's version; 0 if the file does not state one.
   [[nodiscard]] std::uint64_t format() const noexcept { return format_; }
-  /// The intact records of `meta`. Empty if the whole table may be outdated.
+  /// The intact records of the table `meta`. Empty if the reader came across a page that is marked as free, because the
+  /// whole table may then be outdated.
   [[nodiscard]] const std::map<std::string, bytes, std::less<>>& meta() const noexcept { return meta_; }
   [[nodiscard]] std::optional<byte_view> find_meta(std::string_view name) const;
   [[nodiscard]] std::uint64_t generation() const noexcept { return generation_; }
   /// The stored digest of the rows. Format 1 has none.
   [[nodiscard]] std::optional<std::uint64_t> digest() const noexcept { return digest_; }
-  /// Whether this is a copy of the file in which `meta` was written.
+  /// Whether this file is a copy, such as a restored backup, rather than the original database file.
   [[nodiscard]] bool is_copy() const;
 
   /// Visits the rows by table and key. A missing row is detected only at the end, by the digest.
   [[nodiscard]] result<void> read_rows(const row_visitor& visit);
   /// Visits the intact log entries in order, including those after a corrupt one. A gap counts as corruption.
   [[nodiscard]] result<void> read_log(const change_visitor& visit);
-  /// Checks the pages that hold no live data: the free list, and the rows of an unfinished replacement. Call it after
-  /// `read_rows` and `read_log`.
+  /// Checks the pages that hold no live data: the free list, and the rows of an incompletely received snapshot. Call it
+  /// after `read_rows` and `read_log`.
   [[nodiscard]] result<void> check_spare_pages();
-  /// Passes the metadata, the rows and the log to `visitor`, and then checks the spare pages.
+  /// Passes the metadata, the rows and the log to `visitor`, and then checks the pages that hold no live data.
   [[nodiscard]] result<void> read_all(replication::load_visitor& visitor);
 
   [[nodiscard]] const std::map<std::string, lmdb::tree>& tables() const noexcept { return tables_; }

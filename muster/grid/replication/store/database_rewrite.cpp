@@ -77,8 +77,8 @@ result<void> rewrite_database(database_reader& source, const intact_part& part, 
   if (!digest) return fail(digest.error());
   auto meta = source.meta();
   set_own_records(meta, *digest);
-  // Store an empty identity for a copy. The new file might reuse the original's inode, and would then be mistaken for
-  // it.
+  // If the source is a copy of the original database file, store no file identity, so that the new file counts as a
+  // copy too. With the stored identity unchanged, it could pass for the original by reusing its inode.
   meta[std::string{database_format::original_file_key}] = source.is_copy() ? bytes{} : target->identity();
   return target->write_named(database_format::meta_table, meta)
       .and_then([&] { return target->finish(kept_as); })

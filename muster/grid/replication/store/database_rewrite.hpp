@@ -14,7 +14,8 @@ namespace muster::os {
 struct intact_part {
   /// The log is intact from this serial on. That part includes every change that may be unacknowledged.
   replication::serial log_from;
-  /// Set if older log entries or spare pages are corrupt. A copy leaves them out.
+  /// The corruption found in data that the replica does not need: old log entries or unused pages. A copy of the
+  /// database leaves that data out.
   std::optional<error> harmless_damage;
 };
 
@@ -25,8 +26,8 @@ struct intact_part {
 [[nodiscard]] result<std::uint64_t> copy_database(database_reader& source, const intact_part& part,
                                                   const std::filesystem::path& directory);
 
-/// Replaces the database that `source` reads with its intact `part`, in the current format. The new file counts as a
-/// copy only if the former one did. For `kept_as`, see `database_file::finish`.
+/// Replaces the database that `source` reads with its intact `part`, in the current format. `database_reader::is_copy`
+/// is the same for the new file as for the old. Unless `kept_as` is empty, the old file stays under that name.
 [[nodiscard]] result<void> rewrite_database(database_reader& source, const intact_part& part,
                                             const std::filesystem::path& directory,
                                             const std::filesystem::path& kept_as);

@@ -57,8 +57,8 @@ result<held_database> hold_database(const std::filesystem::path& directory) {
   return out;
 }
 
-/// Like `hold_database`, but fails if the replica has lost its data. A backup or an export of it would look like an
-/// empty registry.
+/// Opens the database for reading, but fails if the replica has lost its data to corruption. A backup or an export of
+/// such a database would look like an empty registry.
 result<held_database> hold_content(const std::filesystem::path& directory) {
   auto held = hold_database(directory);
   if (!held) return held;

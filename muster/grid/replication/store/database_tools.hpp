@@ -57,7 +57,7 @@ inline constexpr const char* revocations_file = "revocations";
 /// Creates the directory if necessary, and locks it until the result is destroyed. Fails unless the directory is empty.
 [[nodiscard]] result<file_descriptor> claim_backup_folder(const std::filesystem::path& folder);
 
-/// Called when a copy leaves out a corrupt part; see `intact_part`.
+/// Called when a backup or a restore skips corrupt data that the replica does not need.
 using damage_report = std::function<void(const error&)>;
 
 /// Checks and copies a consistent snapshot of the database, without its free space, and the file `revocations`. Creates

@@ -25,7 +25,8 @@ class event_file_writer {
   event_file_writer(std::filesystem::path directory, std::uint64_t bytes_max)
       : directory_{std::move(directory)}, file_bytes_max_{bytes_max / files_max} {}
 
-  /// `lines` must end with a line feed. A failure may leave a partial line; the next call then starts a new line.
+  /// Appends `lines`, which must end with a line feed. A failure may leave a partial line; the next call then starts a
+  /// new line.
   [[nodiscard]] result<void> append(std::string_view lines);
 
  private:

@@ -14,7 +14,7 @@
 namespace muster::os {
 namespace {
 
-// On ext4, all attributes of a file must fit into 4 KiB.
+// The index is stored in an extended attribute, and on ext4 all attributes of a file must fit into 4 KiB.
 constexpr std::size_t event_index_bytes_max = 4096;
 constexpr std::size_t event_blocks_max = 64;
 /// The time of a corrupt line. It sorts after every real time.
@@ -91,8 +91,9 @@ void event_index::add(block next) {
   blocks_.erase(smallest);
 }
 
-// The attribute has a line for each block, and then a hash. The hash also covers the last indexed bytes of the file,
-// because the attribute survives a truncation. A build with another `std::hash` merely indexes the file again.
+// Encodes the index as one line for each block, followed by a hash. The hash also covers the last indexed bytes of the
+// file, so that a truncation of the file invalidates the index. If another build has a different `std::hash`, it merely
+// indexes the file again.
 std::string event_index::to_attribute() {
   constexpr std::uint64_t hashed_bytes_max = 8192;
   std::string text;

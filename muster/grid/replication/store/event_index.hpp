@@ -23,8 +23,8 @@ class event_index {
   static constexpr std::uint64_t block_bytes_min = std::uint64_t{256} << 10U;
   static constexpr const char* attribute_name = "user.muster.times";
 
-  /// Loads the index of the file at `path`, and ignores it if the file has since been truncated. `file` reads that
-  /// file. The constructor and all methods change its position.
+  /// Loads the index of the file at `path`, and ignores it if the file has since been truncated. `file` is an open
+  /// stream of that file. The constructor and all methods move its read position.
   event_index(std::filesystem::path path, std::istream& file);
 
   /// Indexes up to about `bytes_max` more of the file, if this process can store the result.

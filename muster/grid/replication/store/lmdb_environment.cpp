@@ -49,7 +49,7 @@ tl::unexpected<error> failure(int status, std::string_view action) {
 }
 
 MDB_val value_of(byte_view content) noexcept {
-  // LMDB does not write through this pointer, but its interface has no const.
+  // The cast is safe: LMDB does not write through this pointer, although its interface lacks const.
   return {content.size(), const_cast<std::uint8_t*>(content.data())};  // NOLINT(cppcoreguidelines-pro-type-const-cast)
 }
 

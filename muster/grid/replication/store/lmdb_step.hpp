@@ -36,9 +36,10 @@ namespace muster::os::lmdb {
 /// An allowance for the pages that every commit writes besides its rows. A commit also updates the table `meta`, LMDB's
 /// list of tables, and LMDB's list of free pages.
 inline constexpr std::uint64_t step_overhead_pages = 32;
-/// A generous estimate of the pages that a step needs, used to check for space before anything is written. Rare page
-/// splits may need more; if there is no space for them, LMDB itself refuses the commit cleanly. `high_water_pages` is
-/// the size of the database in pages. It limits the number of existing pages that the step may have to copy.
+/// A generous estimate of the pages that the commit `step` needs, used to check for space before anything is written.
+/// Rare page splits may need more; if there is no space for them, LMDB itself refuses the commit cleanly.
+/// `high_water_pages` is the size of the database in pages. It limits the number of existing pages that the step may
+/// have to copy.
 [[nodiscard]] std::uint64_t estimate_pages(const replication::commit& step, std::uint64_t page_bytes,
                                            std::uint64_t high_water_pages) noexcept;
 

@@ -123,7 +123,7 @@ result<std::unique_ptr<lmdb_store>> lmdb_store::open(const data_directory& direc
                                      {.map_bytes = settings.map_bytes, .tables_max = database_format::tables_max});
   if (!env) return fail(std::move(env).error());
   std::unique_ptr<lmdb_store> out{new lmdb_store{directory.path(), std::move(settings), std::move(*env), *found}};
-  // Drop the rows of an unfinished replacement. On a full disk they stay until the next replacement begins.
+  // Drop the rows of an incompletely received snapshot. On a full disk they stay until the next snapshot begins.
   if (const int status = out->drop_other_generations(); status != 0 && lmdb::code_of(status) != errc::storage_full) {
     return lmdb::failure(status, fmt::format("cannot write the database in '{}'", directory.path().string()));
   }
@@ -168,7 +168,7 @@ result<void> lmdb_store::write_meta_record(std::string_view name, byte_view valu
   if (status == 0) status = lmdb::put_meta(txn.get(), name, value);
   if (status == 0) status = txn.commit();
   if (status != 0) status = diagnose_write(status, lmdb::step_overhead_pages);
-  // If there is no space for the record, the next call of `open` tries again.
+  // Ignore a lack of space: the next call of `open` tries to write the record again.
   return status == 0 || lmdb::code_of(status) == errc::storage_full
              ? result<void>{}
              : lmdb::failure(status, fmt::format("cannot write the database in '{}'", directory_.string()));
@@ -239,14 +239,15 @@ result<void> lmdb_store::commit(replication::commit&& step) {
 
 result<void> lmdb_store::commit_changes(const replication::commit& step) {
   if (replacement_.txn) {
-    // LMDB allows only one write transaction, so commit the open one. The replacement's rows stay invisible.
+    // Commit the open transaction of an incoming snapshot first, because LMDB allows only one write transaction. The
+    // snapshot's rows stay invisible until it is complete.
     if (const int status = commit_open_replacement(); status != 0) {
       is_replacement_lost_ = true;
       if (auto refused = record_failure(diagnose_write(status, replacement_.pages()));
           refused.error().code == errc::io_error) {
         return refused;
       }
-      // Drop the rows that the failed replacement has already committed, because ordinary changes need the space.
+      // Drop the rows that the failed snapshot has already committed, because ordinary changes need the space.
       replacement_ = {};
       static_cast<void>(drop_other_generations());
     }
@@ -305,8 +306,8 @@ result<void> lmdb_store::commit_replacement(const replication::commit& step) {
     auto refused =
         record_failure(diagnose_write(status, lmdb::estimate_pages(step, page_bytes_, env_.high_water_pages())));
     if (refused.error().code == errc::storage_full) {
-      // Drop the replacement's rows, because they take space that ordinary changes need. If there is no space even to
-      // drop them, they stay until the next replacement begins.
+      // Drop the failed snapshot's rows, because they take space that ordinary changes need. If there is no space even
+      // to drop them, they stay until the next snapshot begins.
       static_cast<void>(drop_other_generations());
       refused.error().message +=
           ". The new copy needs space in addition to the current one: free some space, or stop this replica and remove "
@@ -329,7 +330,7 @@ int lmdb_store::add_to_replacement(const replication::commit& step) {
     replacement_ = {};
     replacement_.generation = generation_ + 1;
     is_replacement_lost_ = false;
-    // Grow the map now, so that it holds the whole first transaction. Most replacements need only that one.
+    // Grow the memory map now, so that it holds the snapshot's whole first transaction. Most snapshots need only one.
     static_cast<void>(grow_map(env_.high_water_pages() + 2 * replacement_transaction_bytes / page_bytes_));
     if (const int status = env_.begin_write(replacement_.txn); status != 0) return status;
     if (const int status = lmdb::drop_rows_except(replacement_.txn.get(), generation_); status != 0) return status;
@@ -340,7 +341,8 @@ int lmdb_store::add_to_replacement(const replication::commit& step) {
                                      lmdb::step_overhead_pages;
   if (env_.high_water_pages() + pages_needed > env_.map_bytes() / page_bytes_) {
     if (const int status = commit_open_replacement(); status != 0) return status;
-    // The next transaction may copy every page of the replacement, and LMDB frees the old pages only afterwards.
+    // Make room for a second copy of the snapshot's pages. The next transaction may copy them all, and LMDB frees the
+    // old ones only afterwards.
     static_cast<void>(grow_map(env_.high_water_pages() + pages_needed));
   }
   if (!replacement_.txn) {
@@ -517,7 +519,8 @@ result<void> lmdb_store::record_failure(int status) {
 }
 
 void lmdb_store::refresh_usage(std::uint64_t pages_written) {
-  // Also measure after many written pages. Otherwise the map could fill up within one interval, without a warning.
+  // Measure the usage not only at intervals, but also after many written pages. Otherwise the memory map could fill up
+  // within one interval, without a warning.
   pages_unmeasured_ += pages_written;
   const bool should_measure =
       os::now() >= next_measurement_ || pages_unmeasured_ > pages_limit_ / measurements_per_map_fill;

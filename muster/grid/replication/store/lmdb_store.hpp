@@ -44,7 +44,7 @@ class lmdb_store final : public replication::store {
     /// The part of the map that is kept for deletions. 0 selects 1/16 of `map_limit_bytes`, clamped to between 1 and 64
     /// MiB, but at most half of `map_limit_bytes`.
     std::uint64_t reserve_bytes = 0;
-    unsigned warn_percent = 80;  ///< the first warning threshold; see `storage_watch`
+    unsigned warn_percent = 80;  ///< the first warning comes when the map or the disk is this full
     /// Receives warnings. Called on the thread that commits.
     std::function<void(const event&)> report{};
     /// The IceGrid instance name to record in the database. An empty name is not recorded.
@@ -62,7 +62,7 @@ class lmdb_store final : public replication::store {
   /// Whether the file is a copy of the original database file, for example a restored backup. The original may still be
   /// in use elsewhere, and may contain later changes.
   [[nodiscard]] bool is_copy() const noexcept { return is_copy_; }
-  /// Commits the step and records this file as the original, so that it no longer counts as a copy.
+  /// Commits `step`, and also records this file as the original database, so that `is_copy` becomes false.
   [[nodiscard]] result<void> commit_and_adopt(replication::commit&& step);
 
   [[nodiscard]] result<void> commit(replication::commit&& step) override;
@@ -73,9 +73,10 @@ class lmdb_store final : public replication::store {
   [[nodiscard]] storage_usage current_usage() const;
 
  private:
-  /// The replacement that is being built. Its transaction may stay open between steps.
+  /// The new tables that are being filled from another replica's snapshot. Their transaction may stay open between
+  /// calls of `commit`.
   struct replacement {
-    std::uint64_t generation = 0;  ///< 0 if no replacement is being built
+    std::uint64_t generation = 0;  ///< the number of the new set of tables; 0 if no snapshot is being stored
     lmdb::transaction txn;
     std::uint64_t bytes_in_txn = 0;
     std::uint64_t digest = 0;
@@ -91,10 +92,11 @@ class lmdb_store final : public replication::store {
   [[nodiscard]] result<void> commit_replacement(const replication::commit& step);
   [[nodiscard]] int add_to_replacement(const replication::commit& step);
   [[nodiscard]] int swap_in_replacement(const replication::commit& step);
-  /// Commits the replacement's transaction if it is open.
+  /// Commits the transaction that stores an incoming snapshot, if one is open.
   [[nodiscard]] int commit_open_replacement();
   [[nodiscard]] int drop_other_generations();
-  /// Records the instance name. Also records this file as the original, unless the database already names one.
+  /// Records the instance name. Also records this file's identity if none is stored yet, so that copies of the file can
+  /// be recognized.
   [[nodiscard]] result<void> record_identity(const database_reader& found);
   [[nodiscard]] result<void> write_meta_record(std::string_view name, byte_view value);
   /// Warns if another program has put its own tables into the database, or if the file is on a network file system.
@@ -104,7 +106,8 @@ class lmdb_store final : public replication::store {
   // In the functions below, `pages_needed` is an estimate for one commit, and `pages_end` is a position in pages from
   // the start of the file.
 
-  /// Returns MDB_MAP_FULL if the step needs the map's reserve but may not use it, because it adds more than it erases.
+  /// Checks that `step` fits into LMDB's memory map. Returns MDB_MAP_FULL if it needs the space reserved for deletions,
+  /// but adds more than it erases.
   [[nodiscard]] int check_room_in_map(const replication::commit& step, std::uint64_t pages_needed, bool& uses_reserve);
   [[nodiscard]] int make_room_on_disk(const replication::commit& step, std::uint64_t pages_needed);
   /// Sets `is_shrinking` if the step erases at least as many bytes as it adds.
@@ -137,15 +140,16 @@ class lmdb_store final : public replication::store {
   bool is_copy_;
   std::uint64_t own_last_transaction_ = 0;  ///< the id of this store's last commit, to detect commits by other programs
   replacement replacement_;
-  /// Set if writing the replacement's rows failed. Its remaining steps are refused, so the snapshot must be sent again.
+  /// Set if storing a part of a snapshot has failed. The remaining parts are rejected, so the snapshot must be sent
+  /// again.
   bool is_replacement_lost_ = false;
   bool has_failed_ = false;
   bool is_adopting_ = false;  ///< true while `commit_and_adopt` runs
 
   storage_watch watch_;
   instant next_measurement_{};
-  std::uint64_t pages_unmeasured_ = 0;  ///< an estimate of the pages written since the last measurement
-  std::uint64_t free_pages_ = 0;        ///< as of the last measurement
+  std::uint64_t pages_unmeasured_ = 0;  ///< an estimate of the pages written since the usage was last measured
+  std::uint64_t free_pages_ = 0;        ///< the free pages when the usage was last measured
   mutable std::mutex usage_mutex_;
   storage_usage usage_;
 };

@@ -21,8 +21,8 @@ struct page_header {
   std::uint64_t number;
   std::uint16_t unused;
   std::uint16_t kind;
-  /// The offsets of the nodes end at `lower`, and the nodes fill the page from `upper` on. In an overflow page, the two
-  /// together are the number of pages.
+  /// The bounds of the page's free space: the array of node offsets ends at `lower`, and the nodes begin at `upper`. In
+  /// an overflow page, the two fields together hold the number of pages.
   std::uint16_t lower;
   std::uint16_t upper;
 };
@@ -258,7 +258,7 @@ result<page_reader> page_reader::open(const std::filesystem::path& file) {
   out.free_list_state_ = out.read_free_list();
   if (!out.reads_) return fail(out.reads_.error());
   // Check the transaction number against the free list, because a corrupt number could make an older commit look like
-  // the last. Every commit except a file's first frees pages.
+  // the last. The free list must name the last transaction, because every commit except a file's first frees pages.
   const auto freed_by = out.last_freeing_transaction_;
   if (out.free_list_state_ && (freed_by ? freed_by != out.header_.transaction : out.previous_.main.records != 0)) {
     return fail(errc::corrupt, "its header pages do not show which commit is the last");
@@ -331,9 +331,9 @@ result<void> page_reader::read_free_list() {
   return own_pages && !std::exchange(met_free_page_, std::nullopt) ? result<void>{} : malformed;
 }
 
-/// Switches to the other header if it describes a later commit under a lower transaction number. Either that number is
-/// corrupt, or writing the header failed, after which LMDB resets only the number and the last page. In both cases the
-/// later commit is intact.
+/// Switches to the other of LMDB's two header pages if it describes a later commit under a lower transaction number.
+/// Either that number is corrupt, or writing the header failed, after which LMDB resets only the number and the last
+/// page. In both cases the later commit is intact.
 void page_reader::adopt_hidden_commit() {
   auto other = previous_;
   other.last_page = std::max(header_.last_page, file_bytes_ / page_bytes() - 1);

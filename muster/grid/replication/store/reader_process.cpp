@@ -13,8 +13,8 @@
 namespace muster::os {
 namespace {
 
-/// Each process that opens a database locks byte 0 of LMDB's lock file. Each reader also locks the byte whose offset is
-/// its process id.
+/// Whether another process has locked this byte of LMDB's lock file. Each process that opens the database locks byte 0,
+/// and each reader also locks the byte whose offset is its process id.
 bool is_byte_locked(const file_descriptor& file, off_t offset) {
   struct flock range {};
   range.l_type = F_WRLCK;
@@ -43,8 +43,8 @@ result<void> become_reader(const std::filesystem::path& directory) {
   const auto name = directory / "lock.mdb";
   const file_descriptor lock_file{::open(name.c_str(), O_RDONLY | O_CLOEXEC)};
   if (!lock_file) return {};
-  // On a read-only mount LMDB would read without registering as a reader in the lock file, so a running replica could
-  // overwrite the pages that this process is reading.
+  // Fail if a replica is running and the lock file is not writable. On a read-only mount LMDB would read without
+  // registering as a reader, so the replica could overwrite the pages that this process is reading.
   if (is_byte_locked(lock_file, 0) && ::access(name.c_str(), W_OK) != 0) {
     return fail(errc::permission_denied,
                 "cannot write '{}' ({}), which is required to read the database of a running replica; run as the "

@@ -26,7 +26,8 @@ struct sealed_value {
     return sealed_value{front, boost::endian::load_little_u64(stored.data() + front.size())};
   }
 
-  /// Calls `reserve(MDB_val&)`, which must put the value with MDB_RESERVE, and fills the space. Returns LMDB's status.
+  /// Stores the content and its checksum in LMDB, and returns LMDB's status. The callback `reserve(MDB_val&)` must
+  /// allocate the space with MDB_RESERVE.
   template <typename Reserve>
   [[nodiscard]] int put(Reserve reserve) const {
     MDB_val space{content.size() + checksum_bytes, nullptr};

@@ -13,17 +13,20 @@
 /// applied so far.
 namespace muster::os {
 
-/// Creates the marker. Call it before saving the tail, so that a crash cannot leave a tail without a marker.
+/// Marks `tail`, a file of dropped changes, as awaiting an operator's decision. Call it before writing that file, so
+/// that a crash cannot leave the file unmarked.
 [[nodiscard]] result<void> mark_undecided(const std::filesystem::path& tail);
-/// Removes the marker, but not the tail. Returns whether the tail was undecided.
+/// Records that an operator has dealt with `tail`, a file of dropped changes. The file stays. Returns whether it was
+/// still awaiting a decision.
 [[nodiscard]] result<bool> mark_decided(const std::filesystem::path& tail);
 /// The numbers of the changes in `tail` that an operator has applied so far. Empty if the tail has no "undecided-"
 /// marker.
 [[nodiscard]] result<std::set<std::uint64_t>> read_applied(const std::filesystem::path& tail);
-/// Records which changes of an undecided tail were applied. Once all `total` changes are applied, the tail is decided.
+/// Records which of the dropped changes in the file `tail` were applied again. Once all `total` changes are applied,
+/// the file no longer awaits an operator's decision.
 [[nodiscard]] result<void> note_applied(const std::filesystem::path& tail, const std::set<std::uint64_t>& numbers,
                                         std::size_t total);
-/// The absolute paths of the undecided tails that are still in `directory`, sorted.
+/// The files of dropped changes in `directory` that await an operator's decision, as sorted absolute paths.
 [[nodiscard]] result<std::vector<std::string>> find_undecided_tails(const std::filesystem::path& directory);
 
 }  // namespace muster::os
