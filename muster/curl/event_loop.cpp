@@ -42,7 +42,7 @@ event_loop::event_loop() : epoll_{checked(::epoll_create1(EPOLL_CLOEXEC))}, inbo
   curl_multi_setopt(multi(), CURLMOPT_SOCKETDATA, this);
 }
 
-// Destroys the queued jobs now, because a function from `poster` may keep the inbox alive.
+// Destroys the queued jobs now, because a function from `poster` may keep the job queue alive after the loop is gone.
 event_loop::~event_loop() { inbox_->take(); }
 
 std::function<void(event_loop::job)> event_loop::poster() const {

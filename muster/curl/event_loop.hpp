@@ -37,7 +37,7 @@ class event_loop {
 
   [[nodiscard]] CURLM* multi() const noexcept { return multi_.get(); }
   [[nodiscard]] timer call_at(instant time, job action);
-  /// Does nothing if the timer has fired.
+  /// Cancels a timer. Does nothing if the timer has fired.
   void cancel(const timer& started);
 
  private:

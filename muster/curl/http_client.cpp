@@ -119,7 +119,7 @@ class curl_client final : public http_client {
   }
 
  private:
-  /// The resolver's callback uses this, and may outlive the client.
+  /// The state that the client shares with the DNS resolver's callback, which may outlive the client.
   struct shared_state {
     const curl::multi_handle multi{curl::make_multi_handle()};  ///< keeps the open connection
     std::mutex mutex;
@@ -159,7 +159,7 @@ class curl_client final : public http_client {
     transfer.set(CURLOPT_MAXFILESIZE_LARGE, static_cast<curl_off_t>(settings_.response_bytes_max));
   }
 
-  /// Returns nullopt if the request was not sent because the host must be resolved first.
+  /// Sends the request. Returns nullopt, without sending it, if the host name must be resolved first.
   std::optional<result<http_response>> try_request(const http_request& outgoing,
                                                    const std::vector<std::string>& addresses, instant deadline) {
     const auto& server = settings_.server;

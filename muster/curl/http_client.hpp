@@ -79,7 +79,7 @@ struct http_call {
   duration timeout{std::chrono::seconds{10}};
   http_tls_files tls{};
   std::size_t response_bytes_max{256 * 1024 * 1024};
-  std::stop_token interruption{};  ///< makes the call fail at once
+  std::stop_token interruption{};  ///< a stop request makes the call fail at once
 };
 
 /// Makes one request on a connection of its own, and blocks until the whole answer is there. It uses no proxy and

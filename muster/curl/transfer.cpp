@@ -99,7 +99,8 @@ void transfer::set_addresses(const std::vector<std::string>& addresses) {
     if (!list.empty()) list += ',';
     list += address.find(':') == std::string::npos ? address : '[' + address + ']';
   }
-  // The requests of a multi handle share a DNS cache. "-" removes an entry, and "+" adds one that expires.
+  // Update the host's entry in the DNS cache that all requests of the multi handle share. "-" removes an entry, and "+"
+  // adds one that expires.
   curl_slist_free_all(std::exchange(addresses_, nullptr));
   append(addresses_, list.empty() ? '-' + authority_ : fmt::format("+{}:{}", authority_, list));
   set(CURLOPT_RESOLVE, addresses_);

@@ -46,7 +46,7 @@ class transfer {
     return value;
   }
 
-  /// An empty method means GET. The body is copied.
+  /// Sets the HTTP method and the body, which is copied. An empty method means GET.
   void set_request(const std::string& method, std::string_view body);
   /// Adds a request header, which replaces any default header of libcurl with that name. Neither the name nor the value
   /// may contain a line break.

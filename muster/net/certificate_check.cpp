@@ -147,7 +147,7 @@ std::string remedy_for_distrust(const verified_chain& chain) {
   }
 }
 
-/// The depth of the certificate that expires first among those that match.
+/// Returns the position in the chain of the first certificate to expire, among those for which `matches` is true.
 std::optional<std::size_t> earliest_in(const verified_chain& chain, const auto& matches) {
   std::optional<std::size_t> out;
   for (std::size_t depth = 0; depth < chain.entries.size(); ++depth) {

@@ -45,7 +45,7 @@ class dialer : public std::enable_shared_from_this<dialer> {
   using failure = cluster::dial_plan::failure;
   struct handshake {
     int socket{-1};
-    std::uint64_t number{0};  ///< rises when a handshake begins or ends
+    std::uint64_t number{0};  ///< incremented when a handshake begins or ends, so that stale timers do nothing
   };
 
   void try_next_candidate() {
@@ -67,8 +67,8 @@ class dialer : public std::enable_shared_from_this<dialer> {
                      });
   }
 
-  /// Tells the receiver when TCP has connected, even if the handshake stalls, as it does if the peer's process is
-  /// paused.
+  /// Notifies the `transport_receiver` when TCP has connected, even if the handshake stalls, as it does if the peer's
+  /// process is paused.
   void watch_handshake(handshake watched) {
     constexpr std::chrono::milliseconds interval{100};
     context_->loop.after(interval, [weak = weak_from_this(), watched] {
@@ -102,7 +102,7 @@ class dialer : public std::enable_shared_from_this<dialer> {
   }
 
   void handle_failure(failure kind, const std::string& reason) {
-    // An endpoint counts as refused only if none of its IP addresses has failed with `no_answer`.
+    // An endpoint counts as having refused the connection only if none of its IP addresses failed to answer.
     if (kind != failure::wrong_peer && endpoint_failure_ != failure::no_answer) endpoint_failure_ = kind;
     if (reason_.empty() || (kind == failure::no_answer && !has_unanswered_attempt_)) reason_ = reason;
     has_unanswered_attempt_ = has_unanswered_attempt_ || kind == failure::no_answer;
@@ -117,7 +117,7 @@ class dialer : public std::enable_shared_from_this<dialer> {
   std::size_t endpoint_{0};                // the index of the current endpoint
   std::deque<socket_address> candidates_;  // the current endpoint's untried addresses
   failure endpoint_failure_{};             // the combined result of the current endpoint's addresses so far
-  std::string reason_;                     // for the log: the first `no_answer`, or else the first failure
+  std::string reason_;                     // the error to log: the first unanswered attempt, or else the first failure
   bool has_unanswered_attempt_{false};
   std::optional<error> rejection_;  // set if either side has rejected the other's certificate
   handshake handshake_;

@@ -25,7 +25,8 @@ struct event_loop::parts {
 
   asio::io_context context{/*concurrency_hint=*/1};
   asio::executor_work_guard<executor> keep_running{context.get_executor()};
-  timer first_user{context};                    // makes Asio open its files now, while `start` can report a failure
+  // An unused timer. It makes Asio open its file descriptors now, while `start` can still report a failure.
+  timer first_user{context};
   std::unordered_map<int, descriptor> sockets;  // not owned, so they are released instead of closed
   std::optional<os::name_resolver> resolver;
   std::thread thread;
@@ -105,7 +106,7 @@ void event_loop::resolve(const std::string& host, os::name_resolver::callback ca
     if (!parts_->resolver) parts_->resolver.emplace();
     if (parts_->resolver->look_up(host, answer)) return;
   } catch (const std::runtime_error&) {
-    // The resolver's thread did not start.
+    // The resolver's thread did not start, so fall through to the error below.
   }
   answer(fail(errc::limit_exceeded, "the host name '{}' cannot be resolved: too many lookups or threads", host));
 }

@@ -8,7 +8,7 @@ namespace muster::net {
 namespace {
 
 constexpr std::chrono::seconds stalled_message_timeout{60};
-/// How long reading pauses when the receiver is behind.
+/// How long reading pauses when the node cannot keep up with the incoming frames (backpressure).
 constexpr std::chrono::milliseconds reading_pause{1};
 
 }  // namespace
@@ -81,7 +81,7 @@ void incoming_link::read_input(decoded_messages& input) {
 void incoming_link::write_replies() {
   while (replies_written_bytes_ < replies_.size()) {
     const auto written = connection_->write(byte_view{replies_}.subspan(replies_written_bytes_));
-    if (!written) break;  // a broken connection may still hold frames, so it is read to its end
+    if (!written) break;  // drop the replies but keep reading, because a broken connection may still hold frames
     if (*written == 0) return;
     replies_written_bytes_ += *written;
     last_progress_ = context_->now();
@@ -95,7 +95,7 @@ void incoming_link::send_heartbeat() {
   if (!connection_) return;
   const bool is_within_message = connection_->is_within_message() || !replies_.empty();
   if (is_within_message && context_->now() - last_progress_ > stalled_message_timeout) return drop();
-  // A heartbeat must not land in the middle of a reply.
+  // Skip the heartbeat while replies are unsent, because it must not be written into the middle of one.
   if (replies_.empty()) send_or_drop(validate_message());
 }
 

@@ -77,7 +77,7 @@ void line::write_queued() {
     const auto written = connection_->write(content);
     can_write_ = written && *written != 0;
     if (can_write_) queue_.handle_written(*written);
-    // If the write has failed, let `read` close the line, because the remaining input may give the reason.
+    // If the write has failed, let `read` close the connection, because the remaining input may give the reason.
     if (can_write_ || !written) continue;
     context_->loop.when_ready(connection_->socket(), readiness::writable, [self = shared_from_this()] {
       const std::lock_guard lock{self->mutex_};

@@ -16,14 +16,14 @@ namespace muster::net {
 /// to this directory.
 class line : public std::enable_shared_from_this<line> {
  public:
-  /// Whether frames to this address use a `line` rather than an `outgoing_link`.
+  /// Whether frames to this address use a two-way connection between a guest and a member, not an `outgoing_link`.
   [[nodiscard]] static bool is_line_address(const socket_context& context, std::string_view address) noexcept;
-  /// Returns the open line with this address, or null.
+  /// Returns the open guest connection with this address, or null.
   [[nodiscard]] static std::shared_ptr<line> find(const socket_context& context, const std::string& address);
-  /// Opens a line from this guest to a member. Returns null if the address is unusable.
+  /// Opens a connection from this guest to a member. Returns null if the address is unusable.
   [[nodiscard]] static std::shared_ptr<line> open(const std::shared_ptr<socket_context>& context,
                                                   const std::string& address);
-  /// Makes a member's line from an incoming connection on which a guest has sent `visit_message`. `frames` are the
+  /// Takes over an incoming connection whose peer has identified itself as a guest (`visit_message`). `frames` are the
   /// frames that have already been read from it.
   static void adopt(const std::shared_ptr<socket_context>& context, std::unique_ptr<connection> visited,
                     std::vector<bytes> frames);
@@ -46,7 +46,7 @@ class line : public std::enable_shared_from_this<line> {
 
   const std::shared_ptr<socket_context> context_;
   const std::string address_;
-  std::string peer_name_;  // set before the first read
+  std::string peer_name_;  // the name in the peer's certificate; set before the first read
   std::mutex mutex_;       // never held while calling the receiver
   std::unique_ptr<connection> connection_;
   send_queue queue_;

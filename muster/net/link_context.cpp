@@ -106,8 +106,8 @@ void link_context::expect(const std::string& address, std::string_view name) {
   } else if (expected_names_.erase(address) != 0 && departed_.size() < departed_max) {
     departed_.insert(address);
   }
-  // Keep the accepted endpoints of a removed node, because it may still be running. They are cleared when another node
-  // takes the address.
+  // Remember which endpoints of a removed node have accepted connections, because that node may still be running. They
+  // are cleared when another node takes the address.
   if (!departed_.contains(address)) accepted_endpoints_.erase(address);
 }
 
@@ -231,7 +231,7 @@ void link_context::report_dialed(const std::string& address, const result<void>&
 }
 
 void link_context::check_own_certificate(ssl_ctx_st* context) {
-  if (is_stopped) return;  // after a rejoin, a new transport reports to `join_guard` instead
+  if (is_stopped) return;  // a stopped transport must not overwrite the status from its replacement
   certificate->use(context);
   auto status = certificate->status();
   if (join_guard) join_guard->set_own_certificate(std::move(status));

@@ -38,7 +38,7 @@ class receiver_gate {
   void close();
 
   void handle_frame(bytes content, std::string_view authenticated_name) const;
-  /// Forwards the frames of one connection. Returns `transport_receiver::wants_pause_after` for the last frame.
+  /// Forwards the frames of one connection. Returns true if the receiver wants reading to pause (backpressure).
   [[nodiscard]] bool handle_frames(std::vector<bytes> frames, std::string_view authenticated_name) const;
   void handle_line_frames(std::string_view line, std::vector<bytes> frames, std::string_view authenticated_name) const;
   void handle_line_ended(std::string_view line, std::string_view reason) const;
@@ -48,7 +48,7 @@ class receiver_gate {
   void handle_frame_lost(std::string_view address, const cluster::shared_frame& frame) const;
 
  private:
-  /// Calls `function(receiver)`, unless the gate is closed.
+  /// Calls `function(receiver)`, unless this object is closed.
   template <typename Function>
   void with_receiver(Function&& function) const;
 
@@ -60,7 +60,7 @@ class receiver_gate {
 
 /// The state shared by a transport's connections. Thread-safe. Internal to this directory and to Ice's transport.
 struct link_context {
-  /// The fields mean the same as in `transport_counters`.
+  /// The thread-safe form of `transport_counters`, which documents the fields.
   struct atomic_counters {
     std::atomic<std::uint64_t> connections{0};
     std::atomic<std::uint64_t> refused{0};
@@ -118,7 +118,8 @@ struct link_context {
   /// because the receiver skips its check of the sender if there is no name.
   void report_unnamed();
 
-  // These functions pass information to and from `join_guard`, if there is one.
+  // These functions use the optional `join_guard`, which keeps a node with certificate errors from forming a second
+  // cluster.
   void report_dialed(const std::string& address, const result<void>& outcome) const;
   /// Checks this node's certificate, and passes the result to `join_guard`. A transport with TLS calls this when it
   /// starts, and then every `certificate_check_interval`.

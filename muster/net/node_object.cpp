@@ -49,7 +49,7 @@ void append_u32(bytes& out, std::size_t value) {
   for (const std::uint8_t byte : encoded) out.push_back(byte);
 }
 
-/// `text` must be shorter than 255 bytes, so that its size takes one byte.
+/// Appends an Ice string. `text` must be shorter than 255 bytes, so that its size takes one byte.
 void append_short_string(bytes& out, std::string_view text) {
   out.push_back(static_cast<std::uint8_t>(text.size()));
   out.insert(out.end(), text.begin(), text.end());

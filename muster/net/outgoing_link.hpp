@@ -19,7 +19,7 @@ class outgoing_link : public std::enable_shared_from_this<outgoing_link> {
  public:
   outgoing_link(std::shared_ptr<socket_context> context, std::string address, cluster_address parsed);
 
-  /// See the functions with the same names in `cluster::transport`.
+  /// These functions implement those of `cluster::transport` with the same names, for one address and channel.
   [[nodiscard]] cluster::send_outcome enqueue(const cluster::shared_frame& frame);
   void flush();
   void connect();

@@ -30,7 +30,7 @@ class send_queue {
   std::deque<cluster::shared_frame> frames_;
   std::atomic<std::size_t> in_flight_bytes_{0};
   bytes batch_;                   // the encoded messages that are being written
-  std::size_t front_offset_{0};   // where in `batch_` the request for the first of `frames_` begins
+  std::size_t front_offset_{0};   // the offset in `batch_` at which the oldest queued frame's message begins
   std::size_t written_bytes_{0};  // how much of `batch_` has been written
   bool owes_close_{false};
 };

@@ -22,7 +22,7 @@ class socket_transport final : public counting_transport {
   ~socket_transport() override {
     stop();
     (void)context_->wait_until_idle(options_.stop_timeout);
-    context_->loop.stop();  // destroys the links that remain
+    context_->loop.stop();  // also destroys the remaining connections
     if (context_->tls) context_->tls->stop();
   }
 
@@ -81,7 +81,8 @@ class socket_transport final : public counting_transport {
       return open ? open->send(frame) : send_outcome::accepted;
     }
     const auto link = find_or_make(address, channel);
-    // Without a link, drop the frame but report it as accepted, because a retry would not help.
+    // If the address is unusable or the transport has stopped, drop the frame but report it as accepted, because a
+    // retry would not help.
     return link ? link->enqueue(frame) : send_outcome::accepted;
   }
   void flush(const std::string& address, cluster::channel channel) override {

@@ -32,7 +32,7 @@ result<os::file_descriptor> open_socket(const socket_address& address, bool (*us
   const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner{found, &::freeaddrinfo};
   os::file_descriptor socket{::socket(found->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)};
   if (!socket) return socket_failure(errno);
-  // Accepted sockets inherit both options.
+  // Set these options on listening sockets too, because accepted sockets inherit them.
   set_socket_option(socket.get(), IPPROTO_TCP, TCP_NODELAY, 1);
   set_socket_option(socket.get(), SOL_SOCKET, SO_KEEPALIVE, 1);
   if (!use(socket.get(), *found)) return socket_failure(errno);

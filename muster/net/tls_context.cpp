@@ -86,7 +86,8 @@ result<tls_context> make_tls_context(const config::property_map& properties, tls
   // Require TLS 1.2, unless the system's configuration requires a later version.
   if (SSL_CTX_get_min_proto_version(context) < TLS1_2_VERSION) SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
-  SSL_CTX_set_verify_depth(context, config::default_chain_length_max - 2);  // counts only the intermediate CAs
+  // Subtract 2, because OpenSSL's depth counts only the intermediate CAs, not the leaf and the root.
+  SSL_CTX_set_verify_depth(context, config::default_chain_length_max - 2);
   // Disable session resumption and renegotiation, so that each connection verifies its peer, and the peer cannot
   // change.
   SSL_CTX_set_options(context, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION);

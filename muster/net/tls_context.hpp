@@ -19,7 +19,7 @@ using tls_context = std::shared_ptr<SSL_CTX>;
 
 enum class tls_use : std::uint8_t {
   cluster,  ///< both sides of a connection verify each other
-  guest,    ///< like `cluster`, for a node that only connects
+  guest,    ///< mutual verification, for a node that connects but does not listen
   https,    ///< a server's certificate and key; the CAs are optional, and only serve to check its own chain
 };
 

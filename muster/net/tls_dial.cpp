@@ -34,7 +34,8 @@ std::shared_ptr<tls_dial> dial_of(int socket) {
   auto* const peer = reinterpret_cast<sockaddr*>(&storage);
   std::array<char, NI_MAXHOST> address{};
   std::array<char, NI_MAXSERV> port{};
-  // `getpeername` fails once the peer has reset the connection. SO_PEERNAME does not, but needs the exact size.
+  // Use SO_PEERNAME, because `getpeername` fails once the peer has reset the connection. SO_PEERNAME needs the exact
+  // size of the address, which `getsockname` supplies.
   if (::getsockname(socket, peer, &size) != 0 || ::getsockopt(socket, SOL_SOCKET, SO_PEERNAME, peer, &size) != 0 ||
       ::getnameinfo(peer, size, address.data(), address.size(), port.data(), port.size(),
                     NI_NUMERICHOST | NI_NUMERICSERV) != 0) {

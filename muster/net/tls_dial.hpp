@@ -35,7 +35,8 @@ struct tls_dial {
 [[nodiscard]] std::shared_ptr<const tls_dial> begin_tls_dial(const std::string& address, int port,
                                                              const expected_host& host);
 
-/// Sets `follow_tls_dial` as the info callback, unless the context has one. Call it before the context has connections.
+/// Lets `tls_dial` observe the context's handshakes, by setting OpenSSL's info callback unless one is set already. Call
+/// it before the context has connections.
 void enable_tls_dials(ssl_ctx_st& context);
 
 /// OpenSSL's info callback for `tls_dial`. A context has only one info callback, so a replacement must call this one.

@@ -15,7 +15,8 @@ namespace muster::net {
 
 enum class connection_side : std::uint8_t { connecting, listening };
 
-/// The first alternative name of the form `URI:muster:NAME` in the certificate, or else its last CN, or empty.
+/// Returns the node name in a certificate: its first alternative name of the form `URI:muster:NAME`, or else its last
+/// CN. Empty if it has neither.
 [[nodiscard]] std::string node_name_in(const X509* certificate);
 
 /// A TLS session on a non-blocking socket. Unlike Asio's TLS stream, it reads and writes on the calling thread. One
@@ -33,7 +34,7 @@ class tls_session {
   /// bytes.
   [[nodiscard]] result<std::size_t> write(byte_view content);
 
-  /// Applies `node_name_in` to the peer's certificate. Empty if there is none.
+  /// The node name in the peer's certificate. Empty if there is none.
   [[nodiscard]] std::string peer_name() const;
 
  private:

@@ -76,7 +76,7 @@ class counting_transport : public cluster::transport {
 void warn_if_unencrypted(const transport_options& options, event_log& log);
 
 /// Whether a frame fits under the in-flight limit, with a sixteenth of the limit to spare. The spare room is for the
-/// frames that a node sends without checking for room, such as those of watches.
+/// frames that a node sends without checking for room, such as those for watching remote actors.
 [[nodiscard]] constexpr bool has_room(std::size_t in_flight, std::size_t frame_bytes, std::size_t bytes_max) noexcept {
   return in_flight + frame_bytes + cluster::transport_overhead_bytes_max + bytes_max / 16 <= bytes_max;
 }

@@ -93,7 +93,7 @@ bool activations::advance(search& pending_search) {
     return !awaited.empty();
   }
   for (const auto adapter : awaited) {
-    // A member whose node has not connected has no activation.
+    // Mark the adapter's start as too slow. There is no start to mark if its node has not connected.
     if (const auto found = running_.find(adapter); found != running_.end()) mark_late(found->second);
   }
   return false;

@@ -17,12 +17,12 @@ class activations {
   activations(shared_state& shared, grid_state_builder& grid, node_requests& requests)
       : shared_{shared}, grid_{grid}, requests_{requests} {}
 
-  /// Adds the caller to a search for `id`, the id of an adapter or replica group.
+  /// Makes the caller wait while servers are started for `id`, the id of an adapter or replica group.
   void locate(ticket caller, const std::string& id, locator::activation_candidates candidates);
   /// Ends the activation of `adapter`. `outcome` is the result of the `activate_adapter` request to its node.
   void handle_outcome(const std::string& adapter, const request_outcome& outcome);
-  /// Ends the searches that are over, and starts activations for the others. The callers of an ended search learn only
-  /// that the wait is over, not whether an adapter is active.
+  /// Answers the locate requests whose wait is over, and activates adapters for the others. An answer does not say
+  /// whether an adapter is active.
   void advance_searches();
   void fail_all(const request_failure& failure);
 
@@ -39,8 +39,8 @@ class activations {
   struct search {
     locator::activation_candidates candidates;
     instant start_time{};
-    /// While no candidate is active, the search activates this many at once. The number doubles at intervals, so that a
-    /// server that hangs does not block the callers.
+    /// How many of the candidate adapters are activated at once while none is active. The number doubles at intervals,
+    /// so that a server that hangs does not block the callers.
     std::size_t concurrency{};
     instant doubled_at{};
     instant first_active_at{instant_never};
@@ -50,7 +50,7 @@ class activations {
     std::vector<ticket> callers{};
   };
 
-  /// Returns whether the search continues.
+  /// Activates more candidate adapters if needed. Returns false once the locate requests should stop waiting.
   [[nodiscard]] bool advance(search& pending_search);
   /// Activates the adapter unless the search has tried it. Returns whether the adapter may still become active.
   [[nodiscard]] bool try_adapter(search& pending_search, const std::string& adapter);
@@ -62,7 +62,7 @@ class activations {
   grid_state_builder& grid_;
   node_requests& requests_;
   by_name<activation> running_;  ///< the activations in progress, by adapter id
-  /// The key is the id of the adapter or replica group, together with the chosen candidates.
+  /// The groups of waiting locate requests, keyed by the adapter or replica group id and the chosen candidates.
   std::map<std::pair<std::string, std::vector<std::string>>, search> searches_;
   std::size_t waiting_locates_{0};
 };

@@ -11,7 +11,7 @@
 namespace muster::deployment {
 namespace {
 
-// If a node has more unconfirmed assignments than this, the oldest are forgotten.
+// How many unconfirmed `assignment` messages are remembered for one node. Beyond that, the oldest are forgotten.
 constexpr std::size_t unconfirmed_max = 1024;
 
 node_protocol::server_notice notice_about(const std::vector<descriptor::server_plan>& plans,
@@ -90,7 +90,8 @@ void assignments::record_removals(const by_name<std::vector<server_change>>& cha
   }
   for (const auto& [node, node_changes] : changes) {
     const bool is_unsubscribed = !subscribers_.contains(node);
-    // `nodes_max` and `servers_max` limit the recorded removals. If a removal does not fit, the node keeps the data.
+    // `nodes_max` and `servers_max` limit the number of pending data deletions. If a deletion does not fit, the node
+    // keeps the data.
     const bool has_room = !is_unsubscribed || removals_.size() < shared_.settings.nodes_max;
     auto& pending = removals_[node];
     auto& never_sent_servers = never_sent_[node];
@@ -242,10 +243,9 @@ void assignments::send_withheld() {
   }
 }
 
-// Withhold a server that still runs on its old node, but only if we know that the new node lacks it. If the new node
-// already had the server, a complete assignment without it would make the node drop it.
-// We know that a node lacks a server if the node has reported its servers (`grid.nodes`), and this one is not among
-// them (`grid.servers`).
+// Whether to delay sending a moved server to its new node, because it still runs on its old one. That is safe only if
+// the new node has reported its servers (`grid.nodes`), and this one is not among them (`grid.servers`). A node that
+// already had the server would drop it on receiving a complete list without it.
 bool assignments::must_withhold(const descriptor::server_entry& server) const {
   const auto& grid = grid_.current();
   return grid.nodes.find(server.node) != nullptr && grid.servers.find(server.id) == nullptr &&

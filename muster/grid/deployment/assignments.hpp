@@ -26,7 +26,7 @@ struct serial_range {
   }
 };
 
-/// A node's confirmation that it has carried out the assignment for `changes`.
+/// A node's confirmation that it has applied the catalog changes in the range `changes` to its servers.
 struct confirmation {
   serial_range changes{};
   std::vector<std::string> failures{};
@@ -52,12 +52,13 @@ class assignments {
   void subscribe(const std::string& node);
   void unsubscribe(const std::string& node);
 
-  /// Records the removals among these changes. Call it only for changes that this master has committed itself, and
-  /// before `handle_changes`.
+  /// Records which servers and services these changes remove, so that their data can be deleted later. Call it only for
+  /// changes that this master has committed itself, and before `handle_changes`.
   void record_removals(const by_name<std::vector<server_change>>& changes);
-  /// Sends the removals that are held for the change with this serial. Returns the nodes that it sends to.
+  /// Tells the nodes to delete the data of the servers and services that the change `serial` removed. Returns the nodes
+  /// told.
   name_set release_removals(std::uint64_t serial);
-  /// Forgets the removals that are held for the change with this serial, and returns whether there were any. Tells the
+  /// Cancels the pending data deletions of the change with this serial, and returns whether there were any. Tells the
   /// nodes a second time to drop the removed servers, which makes each node log a warning that it keeps their data.
   bool cancel_removals(std::uint64_t serial);
   /// Forgets the removals and updates that nodes have yet to receive. Call it when this replica is no longer the master
@@ -79,19 +80,20 @@ class assignments {
   /// Handles a node's confirmation of an assignment. Returns nullopt if no assignment was waiting for it.
   [[nodiscard]] std::optional<confirmation> handle_applied(const std::string& node,
                                                            const node_protocol::applied& applied);
-  /// Sends the withheld servers that have stopped on their former nodes.
+  /// Sends each moved server to its new node, once the server has stopped on its former node.
   void send_withheld();
 
   [[nodiscard]] bool is_subscribed(const std::string& node) const { return subscribers_.contains(node); }
-  /// True until the node has confirmed all assignments for the change with this serial.
+  /// True until the node has confirmed that it has applied the change with this serial.
   [[nodiscard]] bool is_pending(const std::string& node, std::uint64_t serial) const;
-  /// True until the node has confirmed the removals of the change with this serial.
+  /// True until the node has confirmed deleting the data of what the change `serial` removed.
   [[nodiscard]] bool has_removals(const std::string& node, std::uint64_t serial) const;
-  /// True until all nodes have confirmed the removals of the change with this serial.
+  /// True until all nodes have confirmed deleting the data of what the change `serial` removed.
   [[nodiscard]] bool has_removals(std::uint64_t serial) const;
 
  private:
-  /// For each server with a changed plan, whether all these changes were live.
+  /// For each server with a changed plan, whether all these changes were *live*, that is, meant to apply without a
+  /// restart.
   using live_flags = by_name<bool>;
 
   struct draft {
@@ -101,7 +103,7 @@ class assignments {
     confirmation expected{};
     live_flags is_live{};
     std::vector<std::string> reviewed{};
-    /// Servers whose only change is a non-live change of properties.
+    /// Servers for which only properties have changed, and that must restart to get them.
     std::vector<const descriptor::server_entry*> to_restart{};
   };
 
@@ -115,12 +117,12 @@ class assignments {
     node_protocol::removal content;
     std::uint64_t serial{0};  ///< the serial of the change that removed the server or service
     bool is_held{true};
-    std::uint64_t assignment_number{0};  ///< 0 until it is sent
+    std::uint64_t assignment_number{0};  ///< the number of the message that carried this removal; 0 until it is sent
   };
 
   [[nodiscard]] bool must_withhold(const descriptor::server_entry& server) const;
-  /// Adds the server to the draft. Skips a withheld server. Also skips a server whose plan is the same as for
-  /// `old_entry`, unless `style` asks the node to check unchanged servers too.
+  /// Adds the server to the message being built. Skips a moved server that still runs on its old node. Also skips a
+  /// server whose plan is the same as for `old_entry`, unless `style` asks the node to check unchanged servers too.
   void add_server(draft& update, const descriptor::server_entry& server,
                   const descriptor::server_entry* old_entry = nullptr, const update_style& style = {});
   void send(const std::string& node, draft update);
@@ -128,21 +130,21 @@ class assignments {
   /// changed properties.
   void restart_by_request(const descriptor::server_entry& server);
   void remember_missed(const std::string& node, const live_flags& is_live);
-  /// Adds the node's released removals to the message. If the message drops servers (takes them off the node), also
-  /// sends a `removal_notice` that lists the servers whose removals are still held. Without the notice, the node would
-  /// warn that it keeps their data.
+  /// Adds the data deletions that the node may now perform to the message. If the message drops servers (takes them off
+  /// the node), also sends a `removal_notice` that lists the servers whose deletion is still undecided. Without the
+  /// notice, the node would warn that it keeps their data.
   void add_removals(const std::string& node, node_protocol::assignment& message);
 
   shared_state& shared_;
   node_sessions& sessions_;
   const grid_state_builder& grid_;
   by_name<std::deque<unconfirmed_assignment>> subscribers_;
-  /// Maps each node, and each server that is not sent to it yet because it still runs elsewhere, to the changes that
-  /// wait for that server. No inner map is empty.
+  /// The moved servers that are not sent to their new node yet, because they still run on their old one. Maps the new
+  /// node, and then the server, to the changes that wait for that server. No inner map is empty.
   by_name<by_name<serial_range>> withheld_;
   by_name<live_flags> missed_;        ///< by node: the changes that it may have missed while it was not subscribed
   by_name<name_set> missed_reviews_;  ///< for each node, the servers that it must check again when it subscribes
-  by_name<std::vector<pending_removal>> removals_;  ///< by node
+  by_name<std::vector<pending_removal>> removals_;  ///< the data deletions that each node has yet to confirm
   /// By node: the servers that were added while the node was not subscribed. Removing such a server deletes no data:
   /// this registry never sent it to the node, so any data under its id belongs to another registry.
   by_name<name_set> never_sent_;

@@ -28,9 +28,10 @@ struct active_node final : catalog::counted<active_node> {
   descriptor::node_facts facts;
   std::string address;  ///< the network address from which the node has connected
   node_protocol::load_averages load;
-  std::optional<node_protocol::node_condition> condition;  ///< a node of release 0.1.0 reports none
-  std::optional<bool> runs_programs;                       ///< nullopt for nodes up to release 0.2.0
-  bool may_run_programs{true};                             ///< whether the node's certificate allows it to run programs
+  /// The node's version and health. A node of release 0.1.0 does not report them.
+  std::optional<node_protocol::node_condition> condition;
+  std::optional<bool> runs_programs;  ///< nullopt for nodes up to release 0.2.0
+  bool may_run_programs{true};        ///< whether the node's certificate allows it to run programs
   std::uint32_t protocol_version;
 };
 
@@ -72,7 +73,7 @@ struct grid_state {
   /// The servers that client sessions have allocated. Empty on a slave.
   catalog::persistent_map<catalog::by_id<owned_server>> owned_servers;
   // Problem texts for the operator, by node name. The node need not have a session.
-  catalog::named_map<std::string> complaints;  ///< see `node_protocol::complaint`
+  catalog::named_map<std::string> complaints;  ///< the node has reached a stale replica, or one of another grid
   catalog::named_map<std::string> rivals;      ///< a second process has recently tried to use the node's name
   /// For each node with a session, the changes that the node has seen and this replica lacks.
   catalog::named_map<std::shared_ptr<const node_protocol::missing_changes>> missing_changes;

@@ -246,7 +246,7 @@ void grid_state_builder::add_server(const connected_node& node, const reported_s
   current_.activity.servers.set(make_record<locator::server_activity>(
       status.id, status.is_enabled, startability_of(status), load_factor_of(deployed->entry.load_factor, node.facts)));
   if (!status.is_enabled) {
-    // As in Ice 3.7, clients do not find a disabled server even while it runs.
+    // Do not publish the adapters of a disabled server, even while it runs. Ice 3.7 does the same.
     ++current_.activity.disabled_servers;
     return;
   }

@@ -21,26 +21,26 @@ class grid_state_builder {
   /// serve. Requests that need the node wait for that report. The mark ends with the report, or after
   /// `options::arrival_timeout`.
   void expect(const std::string& node);
-  /// The node has opened a session with this replica.
+  /// Records that the node has opened a session with this replica.
   void handle_opened(const connecting_node& node);
-  /// Fails with `limit_exceeded` if the node reports too many servers.
+  /// Records the state of a node's servers. Fails with `limit_exceeded` if the node reports too many servers.
   [[nodiscard]] result<void> handle_report(const std::string& node, node_protocol::report report);
   void handle_usage(const std::string& node, node_protocol::usage_report usage);
   void handle_load(const std::string& node, const node_protocol::load_averages& load);
   /// Records whether the node is *silent*, which means that it does not answer pings.
   void handle_silence(const std::string& node, bool is_silent);
-  /// The node's session has ended.
+  /// Records that the node's session has ended.
   void handle_ended(const std::string& node);
   /// Records a problem that a node reports. An empty text clears it.
   void handle_complaint(const std::string& node, const std::string& text);
   void handle_missing_changes(const std::string& node, node_protocol::missing_changes missing);
   /// Records which revocations the node has stored.
   void handle_revocations(const std::string& node, trust::revocations stored);
-  /// Call it when the list of revoked certificates (`shared_state::revoked`) has changed.
+  /// Updates the entries of nodes that are too old to enforce revocations. Call it when the revocations have changed.
   void handle_revoked_changed();
   void handle_rival(const std::string& node, const std::string& text);
   void handle_applications_changed();
-  /// A client session has allocated or released the server.
+  /// Records that a client session has allocated or released the server.
   void handle_owner_changed(const std::string& server, const descriptor::server_owner& owner);
   /// Makes replica groups prefer their other members to this server, until `time` or until the server is active.
   void avoid_until(const std::string& server, instant time);

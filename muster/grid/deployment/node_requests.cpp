@@ -118,7 +118,8 @@ bool node_requests::advance(const std::string& node, pending_request& entry) {
     entry.deadline = shared_.now + timeout_for(entry.request.content);
     sessions_.send(node, entry.request);
   }
-  // `presence` is empty if the node is down and this replica does not expect it to connect soon.
+  // A sent request can succeed only while its node responds. An unsent one may wait if the node is connected or
+  // expected soon (`presence` is set), or if it is a registration.
   const bool may_succeed = entry.is_sent ? is_responsive : presence || is_registration(entry.request.content);
   if (may_succeed && shared_.now < entry.deadline) return true;
   finish(std::move(entry.owner), failure_origin::unreachable,

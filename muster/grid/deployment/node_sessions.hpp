@@ -28,7 +28,7 @@ struct connecting_node {
 /// their sessions. There is at most one session for each node name.
 class node_sessions {
  public:
-  /// The observer's functions may send messages, but must not open or end a session.
+  /// Receives the events of the sessions. Its functions may send messages, but must not open or end a session.
   class observer {
    public:
     virtual ~observer() = default;
@@ -79,8 +79,9 @@ class node_sessions {
   /// Another process, the *rival*, claims the name of a node that has a session.
   struct challenge {
     connecting_node rival;
-    /// When the rival appears, the replica pings the node. The node has answered that ping once `pongs_received`
-    /// reaches this number. A pong to an earlier ping proves nothing: the node may have sent it just before it died.
+    /// When a second process claims the node's name, the replica pings the node. The node has answered that ping once
+    /// `pongs_received` reaches this number. A pong to an earlier ping proves nothing: the node may have sent it just
+    /// before it died.
     std::uint64_t pongs_needed{0};
     instant deadline{};
   };
@@ -100,7 +101,8 @@ class node_sessions {
   observer& observer_;
   by_name<session> sessions_;
   by_name<challenge> challenges_;  ///< by node name; every such node also has an entry in `sessions_`
-  std::map<node_protocol::link_id, std::string> node_names_;  ///< the node name for each link of a session or rival
+  /// The node name for each link, including the links of processes that claim a name that is in use.
+  std::map<node_protocol::link_id, std::string> node_names_;
   instant next_ping_{};
 };
 

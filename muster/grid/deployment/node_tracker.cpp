@@ -247,7 +247,7 @@ ready node_tracker::poll_ready(instant now) {
   const bool is_due = now >= next_deadline();
   if (is_due) tick();
   if (is_due || grid_.has_changed() || requests_.has_finished()) {
-    // A server that moves may be withheld from its new node until it has stopped on its old one.
+    // Send moved servers to their new nodes if they have now stopped on their old ones.
     assignments_.send_withheld();
     do {
       deliver_request_outcomes();

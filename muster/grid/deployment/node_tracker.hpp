@@ -42,7 +42,7 @@ class node_tracker final : private node_sessions::observer {
   /// Activates `candidates` for a client that asks for `id`, an adapter or replica group. The answer comes in
   /// `ready::answers` when the wait is over; see `activations`.
   void handle_locate(ticket caller, const std::string& id, locator::activation_candidates candidates, instant now);
-  /// A client session has allocated or released the server.
+  /// Records that a client session has allocated or released the server.
   void handle_owner_changed(const std::string& server, const descriptor::server_owner& owner, instant now);
   /// Answers in `ready::rollouts` when the rollout of the change with this serial (its number in the replication log)
   /// has ended. `handle_replica_state` must already have seen that change.

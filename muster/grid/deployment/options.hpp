@@ -55,8 +55,8 @@ struct options {
   /// The most servers that one node may report. It also limits how many removed servers and services the master
   /// remembers for one node until the node has deleted their data.
   std::size_t servers_max{100'000};
-  std::size_t requests_max{20'000};          ///< unanswered requests, for each node
-  std::size_t waiting_locates_max{100'000};  ///< locate requests that wait for a server to start
+  std::size_t requests_max{20'000};          ///< the limit of unanswered requests for each node
+  std::size_t waiting_locates_max{100'000};  ///< the limit of locate requests that wait for a server to start
 
   bool is_moving{false};  ///< a migration is in progress, so inactive nodes may still belong to IceGrid
 };

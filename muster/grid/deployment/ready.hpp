@@ -45,7 +45,7 @@ struct ready {
   std::vector<node_protocol::session_event> for_agents;
   std::vector<node_news> news;
 
-  // For metrics.
+  // The fields below are only for metrics.
   std::vector<finished_activation> activations;
   std::size_t sessions_ended{0};
   std::size_t nodes_refused{0};

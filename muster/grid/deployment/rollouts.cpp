@@ -85,7 +85,7 @@ void rollouts::decide_deletion(rollout& change) {
     change.pending_nodes = assignments_.release_removals(change.last_serial);
     for (const auto& node : change.outcome.unconfirmed) change.pending_nodes.erase(node);
   } else if (may_delete && shared_.now - change.phase_start < shared_.settings.replication_timeout + await_margin) {
-    return;  // `await` may still be called. If too few slaves store the change, that call never comes.
+    return;  // Keep waiting for `await`, which is called only once enough slaves have stored the change.
   } else {
     change.outcome.has_kept_data = assignments_.cancel_removals(change.last_serial);
   }

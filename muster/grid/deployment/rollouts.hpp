@@ -40,7 +40,8 @@ class rollouts {
     rollout_outcome outcome{};
     std::vector<ticket> callers{};
     duration longest_deactivation{};  ///< the longest deactivation timeout of the affected nodes' servers
-    bool is_deletion_decided{false};  ///< once true, any `pending_nodes` are deleting data
+    /// Whether it is decided if the data of removed servers is deleted. If so, any `pending_nodes` are deleting it.
+    bool is_deletion_decided{false};
   };
 
   [[nodiscard]] duration timeout_for(const std::string& node, const rollout& change) const;

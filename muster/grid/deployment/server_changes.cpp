@@ -65,9 +65,9 @@ void add_unchanged(by_name<std::vector<server_change>>& changes, const catalog::
 std::vector<node_protocol::removal> removals_of(const descriptor::server_entry& old_entry,
                                                 const catalog::state& state) {
   const auto* application = state.find_application(old_entry.application);
-  // `owned` is the part of the application that is in effect. Its `problems` report the entries that were left out.
+  // Delete no data if the application has problems, because its servers may be missing only as a result of them.
   if (application != nullptr && !application->owned->problems.empty()) return {};
-  if (application != nullptr && application->rollout) return {};  // the rollout may still be undone
+  if (application != nullptr && application->rollout) return {};  // delete nothing, as the rollout may be undone
   const auto* current = state.find_server(old_entry.id);
   if (current == nullptr) return {{.server = old_entry.id}};
   if (current->entry.node != old_entry.node || !current->entry.problem.empty()) return {};

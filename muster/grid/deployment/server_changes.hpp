@@ -29,7 +29,7 @@ void add_unchanged(by_name<std::vector<server_change>>& changes, const catalog::
 /// lacks the server, returns one removal for the whole server. Otherwise returns one for each IceBox service that the
 /// server has lost. Returns nothing if the server has moved to another node. Also returns nothing if the application
 /// has `problems` (invalid parts, or names already taken): `state` may then lack servers that the descriptor still has.
-/// Nor does it return anything during a rollout; see `without_ended_rollouts`.
+/// Nor does it return anything during a rollout, which may still be undone.
 [[nodiscard]] std::vector<node_protocol::removal> removals_of(const descriptor::server_entry& old_entry,
                                                               const catalog::state& state);
 

@@ -22,7 +22,7 @@ struct replica_state {
   node_protocol::replica_status status{};
   bool is_serving{false};  ///< false while the replica starts or stops
   bool accepts_changes{false};
-  std::vector<node_protocol::member> members{};  ///< for the `member_list`; empty unless this replica is the master
+  std::vector<node_protocol::member> members{};  ///< all known replicas; empty unless this replica is the master
 };
 
 /// The inputs that all parts of the `node_tracker` read, and the effects that they produce.
@@ -31,8 +31,9 @@ struct shared_state {
   replica_state replica{};
   instant now{};
   ready effects{};
-  name_set disabled_by_import{};                        ///< servers that were disabled in an imported IceGrid
-  std::shared_ptr<const trust::revocations> revoked{};  ///< null unless the grid's certificates have roles
+  name_set disabled_by_import{};  ///< servers that were disabled in an imported IceGrid
+  /// The revoked certificates. Null unless the grid's certificates have roles.
+  std::shared_ptr<const trust::revocations> revoked{};
 
   void send(node_protocol::link_id link, node_protocol::to_node message) {
     effects.messages.push_back({link, std::move(message)});

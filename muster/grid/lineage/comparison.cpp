@@ -17,8 +17,9 @@ bool has_decision(steps terms) noexcept {
                              [](const lineage_step& step) { return step.term.origin() == term_origin::decision; });
 }
 
-/// Whether `other` has a term of `term_origin::decision` that `own` has never had. A term without changes is removed
-/// when the next term begins, so a term that `own` may have removed in this way does not count.
+/// Whether `other` has a term that began by an operator's decision, such as a forced promotion, and that `own` has
+/// never had. A term without changes is removed when the next term begins, so a term that `own` may have removed in
+/// this way does not count.
 bool overrules(const history& other, const history& own) noexcept {
   auto terms = terms_apart(other, own);
   const auto own_terms = terms_apart(own, other);
@@ -58,7 +59,8 @@ shortfall shortfall_of(const history& own, const history& other, const compariso
   if (found.overrules) return shortfall::given_up;
   if (are_of_copies(other_terms)) return shortfall::by_copy;
   const bool is_takeover = other_terms.front().term.origin() == term_origin::takeover;
-  // An operator or an arbiter has decided against the other history, so that replica must copy this one.
+  // Count the other history as merely lagging if an operator or an arbiter has decided against it, because its replica
+  // must then copy this history.
   if (found.relation == relation::predecessor && (is_takeover || has_decision(own_terms))) return shortfall::lag;
   return is_takeover ? shortfall::given_up : shortfall::by_promotion;
 }

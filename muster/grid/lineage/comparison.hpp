@@ -9,22 +9,23 @@ namespace muster::replication {
 /// How another history relates to the local one. Each name describes the other history.
 enum class relation : std::uint8_t {
   other_database,  ///< the databases differ, or one of the histories has none
-  // Both have the same terms:
+  // In the next three cases, both histories have the same terms.
   same,
   behind,
   ahead,
-  // Their last terms differ:
+  // In the remaining cases, the last terms of the two histories differ.
   predecessor,  ///< the other history's last term has a lower number
   successor,    ///< the other history's last term has a higher number
-  rival,        ///< the numbers are equal: two masters have started independently
+  rival,        ///< both last terms have the same number: two masters have started independently
 };
 
-/// Which of two histories is a *copy*. A history is a copy if every term that only it has began on a restored or cloned
-/// database. If that is true of both, the one whose extra terms were replicated is the *original*. A higher term number
-/// does not make a copy authoritative.
+/// Which of two histories is a *copy*. A history is a copy if all its extra terms (those that the other lacks) began on
+/// a restored or cloned database. If that is true of both, the one whose extra terms were replicated is the *original*.
+/// A higher term number does not make a copy authoritative.
 enum class copy_side : std::uint8_t { neither, own, other };
 
-/// Why the other history lacks changes of the local one. The unreplicated changes of a copy do not count.
+/// Why the other history lacks changes of the local one. Changes that were made on a restored or cloned database and
+/// never replicated do not count.
 enum class shortfall : std::uint8_t {
   none,
   lag,           ///< the other history is behind, and may still catch up
@@ -37,7 +38,7 @@ struct comparison {
   replication::relation relation{relation::other_database};
   copy_side copy{copy_side::neither};
   replication::shortfall shortfall{shortfall::none};
-  serial fork{};  ///< the last change that both have
+  serial fork{};  ///< the last change that both histories have
   /// Whether an operator's decision makes the other history win: it has a term of `term_origin::decision`, such as a
   /// forced promotion, that the local one lacks. If each has such a term, only the history with the higher last term
   /// overrules.

@@ -54,7 +54,8 @@ class lineage {
  public:
   lineage() noexcept = default;
 
-  /// Fails with `corrupt` unless term numbers and first serials rise strictly, and the first serial is 1.
+  /// Builds a lineage from its terms. Fails with `corrupt` unless term numbers and first serials rise strictly, and the
+  /// first serial is 1.
   [[nodiscard]] static result<lineage> from_steps(std::vector<lineage_step> steps);
 
   [[nodiscard]] const std::vector<lineage_step>& steps() const noexcept { return steps_; }
@@ -77,8 +78,9 @@ class lineage {
 /// Says which changes a replica holds. Two replicas compare their histories to find out whether one can catch up by
 /// appending the other's later changes.
 struct history {
-  uuid database;        ///< the id of the database, shared by all its copies; none if this replica has no copy yet
-  lineage terms;        ///< a term may begin after `last`: a replica learns of a term before it gets its changes
+  uuid database;  ///< the id of the database, shared by all its copies; none if this replica has no copy yet
+  /// The known terms. One may begin after `last`, because a replica learns of a term before it gets its changes.
+  lineage terms;
   serial last;          ///< the last durable change
   serial acknowledged;  ///< callers may have been told that changes up to this one succeeded; never beyond `last`
   /// At least one other replica has stored all changes up to this one durably. Later changes may exist only here: a
@@ -100,7 +102,7 @@ struct history {
 void encode(byte_writer& out, const term& value);
 void encode(byte_writer& out, const lineage& value);
 void encode(byte_writer& out, const history& value);
-/// These functions leave `in` failed if the bytes are malformed.
+/// These decoders set the failure flag of the reader `in` if the bytes are malformed.
 [[nodiscard]] term decode_term(byte_reader& in);
 [[nodiscard]] lineage decode_lineage(byte_reader& in);
 [[nodiscard]] history decode_history(byte_reader& in);

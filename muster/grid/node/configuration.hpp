@@ -14,22 +14,25 @@ namespace muster::grid_node {
 struct configuration {
   using property_map = std::map<std::string, std::string, std::less<>>;
 
-  std::string default_locator{};   ///< for communicators without an Ice.Default.Locator of their own
-  property_map discovery{};        ///< IceLocatorDiscovery's settings, for communicators without their own locator
-  property_map overrides{};        ///< for all communicators; an override replaces the descriptor's value
-  std::string output_directory{};  ///< an absolute path; for servers without an Ice.StdOut or Ice.StdErr of their own
+  std::string default_locator{};  ///< The locator for each Ice communicator that sets no Ice.Default.Locator itself.
+  property_map discovery{};       ///< IceLocatorDiscovery's settings, for communicators without their own locator
+  property_map overrides{};  ///< Properties for all Ice communicators. They replace the values from the descriptor.
+  /// The absolute path of the directory for the output of servers that set no Ice.StdOut or Ice.StdErr.
+  std::string output_directory{};
   bool redirects_error_to_output{false};
-  std::string default_user{};   ///< for servers without a `user`
-  std::string local_locator{};  ///< if set, replaces `default_locator` and `discovery` for servers without IceSSL
+  std::string default_user{};  ///< the account for servers whose descriptor has no `user`
+  /// The node's own locator. If set, servers without IceSSL get it instead of `default_locator` and `discovery`.
+  std::string local_locator{};
 };
 
-/// Whether all communicators of the server get `configuration::local_locator`.
+/// Whether the server uses the node's own locator. It does if the node has one, unless the server configures TLS or
+/// sets Ice.Default.Locator itself.
 [[nodiscard]] bool uses_local_locator(const descriptor::server_plan& plan, const configuration& node_settings);
 
 /// Appends the node's properties to those of each communicator of the server that `plan` describes.
 [[nodiscard]] descriptor::server_plan configure(descriptor::server_plan plan, const configuration& node_settings);
 
-/// The value that the communicator will see; empty if the property is not set.
+/// Returns the value of the property `name` for this Ice communicator, or an empty string if it is not set.
 [[nodiscard]] std::string_view property_value(const descriptor::communicator_plan& communicator, std::string_view name);
 
 /// Escapes a value for a configuration file or an argument `--Name=value`.

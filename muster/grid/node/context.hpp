@@ -36,7 +36,8 @@ struct context {
   std::uint64_t last_ticket{0};  ///< a *ticket* matches a `host_action` or `remote_call` with its result
   duration wall_clock_offset{};
   bool has_failing_disk{false};
-  std::optional<instant> drained_at{};  ///< set while the node is drained: the time at which its servers must stop
+  /// The time at which the servers of a drained node must stop. Nullopt unless the node is drained.
+  std::optional<instant> drained_at{};
   /// Maps each service to its non-Ice servers on this node that have listened on their port at least once, in any
   /// version.
   std::map<std::string, std::set<std::string>> listeners{};
@@ -59,8 +60,8 @@ struct context {
   }
 };
 
-/// Queues the host actions, remote calls and log events of one server in the node's `context`. Each component of a
-/// `server` holds a copy.
+/// Queues the file and process operations, remote calls and log events of one server in the node's `context`. Each
+/// component of a `server` holds a copy.
 struct server_effects {
   std::string id;
   context& shared;

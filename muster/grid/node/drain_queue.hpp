@@ -21,7 +21,8 @@ class drain_queue {
     waiting_[ticket] = {command, requester};
   }
 
-  /// Completes a queued write, and returns its requester. Returns nullopt if `done` is for another action.
+  /// Handles the result of writing a queued command to disk, and returns who sent that command. Returns nullopt if
+  /// `done` is for another action.
   [[nodiscard]] std::optional<caller> finish(const action_done& done) {
     const auto found = waiting_.extract(done.ticket);
     if (!found) return std::nullopt;
@@ -40,7 +41,8 @@ class drain_queue {
   }
 
  private:
-  std::map<std::uint64_t, std::pair<node_protocol::drain_node, caller>> waiting_;  ///< by ticket
+  /// The commands that are not on disk yet, by the id (ticket) of their write.
+  std::map<std::uint64_t, std::pair<node_protocol::drain_node, caller>> waiting_;
   std::optional<node_protocol::drain_node> stored_;
 };
 

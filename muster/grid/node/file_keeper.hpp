@@ -15,9 +15,9 @@ class file_keeper {
   file_keeper(context& shared, event failure_event) : shared_{shared}, failure_event_{std::move(failure_event)} {}
 
   void note_change() noexcept { is_stored_ = false; }
-  /// Whether to call `store` now.
+  /// Whether `store` should be called now: there are unsaved changes, no write is running, and any retry delay is over.
   [[nodiscard]] bool is_due() const noexcept { return !is_stored_ && !ticket_ && shared_.now >= retry_at_; }
-  /// Whether the file has all changes.
+  /// Whether all changes have been written to the file.
   [[nodiscard]] bool is_settled() const noexcept { return is_stored_ && !ticket_; }
   void store(decltype(host_action::content) action);
   /// Handles the result of a write. Returns false if `done` is for another action.

@@ -19,7 +19,7 @@ struct replica_contact {
 
 /// A machine's view of its grid's replicas. The node builds it, and the agent and the local locator read it.
 struct grid_view {
-  uuid database{};  ///< none until the machine has met its first replica
+  uuid database{};  ///< the id of the grid's database; none until the machine first connects to a replica
   std::vector<replica_contact> replicas{};
   std::size_t known_replicas{0};  ///< the number of known replicas, including those without a session
 

@@ -56,7 +56,7 @@ struct store_plans {
 
 /// Stores durably which certificates are revoked. `host_action::server` is empty for this action.
 struct store_revocations {
-  bytes content;  ///< see `trust::encode_revocations`
+  bytes content;  ///< the revocations, encoded by `trust::encode_revocations`
 };
 
 /// Starts the server's process.
@@ -86,15 +86,15 @@ struct signal_process {
   bool asks_to_end{false};  ///< the signal is a request to exit; SIGTERM and SIGKILL always count as one
 };
 
-/// Tells the host that one of the server's processes has registered `proxy`.
+/// Tells `server_host` that one of the server's processes has registered `proxy` with the node.
 struct note_registration {
   catalog::encoded_proxy proxy;
-  /// Set if this registration makes the server active. The host then treats the registering process as the server's
-  /// main process. Earlier registrations may come from other Ice programs that a start script runs first.
+  /// Set if this registration makes the server active. `server_host` then treats the registering process as the
+  /// server's main process. Earlier registrations may come from other Ice programs that a start script runs first.
   bool is_last{false};
 };
 
-/// A request from the node to the host. The host answers each action with one `action_done`.
+/// A file or process operation that the node requests. `server_host` answers each action with one `action_done`.
 struct host_action {
   std::string server;
   std::uint64_t ticket{0};
@@ -103,10 +103,10 @@ struct host_action {
       content;
 };
 
-/// The ports and the output position with which the host has started a server's process.
+/// The ports that a server's process was given at its start, and where its error output begins.
 struct start_facts {
-  std::uint16_t port{0};          ///< the port that the host has chosen for the process, or 0
-  std::uint64_t error_offset{0};  ///< where the output of this process begins in its journal or standard error
+  std::uint16_t port{0};          ///< the port that the node has chosen for the process, or 0
+  std::uint64_t error_offset{0};  ///< where this process's output begins in the server's log file
   named_ports more_ports{};
 
   friend bool operator==(const start_facts&, const start_facts&) = default;
@@ -116,7 +116,7 @@ struct action_done {
   std::string server{};
   std::uint64_t ticket{0};
   std::optional<error> failure{};
-  std::int32_t pid{0};    ///< the server's process after `spawn_process` and `note_registration`
+  std::int32_t pid{0};    ///< the server's main process; set in the results of `spawn_process` and `note_registration`
   start_facts start{};    ///< set only in the result of `spawn_process`
   std::string warning{};  ///< after `spawn_process`: a likely mistake in the environment file
 };
@@ -125,7 +125,7 @@ struct action_done {
 struct process_ended {
   std::string server;
   bool has_failed{false};  ///< an exit code other than 0, or a signal that means a crash
-  std::string cause{};     ///< "exit code 3", "signal SIGSEGV"
+  std::string cause{};     ///< how the process exited, such as "exit code 3" or "signal SIGSEGV"
   bool has_exited_with_0{false};
   /// Other processes of the server are still running. A second report follows when they have exited, and may give a
   /// more exact cause.
@@ -149,12 +149,12 @@ struct adoption_record {
 struct found_server {
   std::string id;
   bool is_enabled{true};
-  /// The server's process, if it has survived a restart of the node; otherwise 0. The host later reports its exit, as
-  /// for any other process.
+  /// The server's process, if it has survived a restart of the node; otherwise 0. `server_host` later reports its exit,
+  /// as for any other process.
   std::int32_t pid{0};
   /// How long the process `pid` may take to stop. The value comes from the plan with which that process was started.
   std::int32_t deactivation_timeout_s{0};
-  bytes adoption{};     ///< the last `adoption_record::content`; empty if `pid` is only a leftover
+  bytes adoption{};     ///< the last stored `adoption_record`; empty if `pid` is not the server's main process
   start_facts start{};  ///< the ports and output position of the server's last process
 };
 

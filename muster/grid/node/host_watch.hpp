@@ -6,8 +6,8 @@
 
 namespace muster::grid_node {
 
-/// Detects that the host is stuck: it has pending actions, but has finished none for a long time. The node must detect
-/// this from outside, because a thread that hangs in a file system cannot report it.
+/// Detects that the node's file and process operations are stuck: some are pending, but none has finished for a long
+/// time. The node must detect this from outside, because a thread that hangs in a file system cannot report it.
 class host_watch {
  public:
   void note_actions(std::size_t count, instant now) noexcept {

@@ -10,16 +10,16 @@ std::set<std::string> keep_newer_servers(node_protocol::assignment& message, con
   auto kept = message.is_complete ? grid.noted_servers() : std::set<std::string>{};
   for (const auto& [id, plan] : own) kept.insert(id);
   std::erase_if(kept, [&](const std::string& id) {
-    // Accept the new grid's plan for a server from the former grid. Unless the new database was restored from a backup,
-    // an operator has deployed that plan, so it is not an old version.
+    // If the node has moved to another grid and kept this server, accept the new grid's plan for it, because an
+    // operator has deployed that plan. The exception is a database restored from a backup, whose plan may be older.
     if (grid.is_inherited(id) && application_of.contains(id) && !source.is_restored) return true;
-    // Decide whether the server needs protection. A master that is not stale may drop a server that does not have to
-    // run, but must not replace any server with an older version.
+    // Decide whether the node may have to keep its own plan for this server. A master that is not stale may drop a
+    // server that does not have to run, but must not replace any server with an older version.
     const bool matters =
         source.is_outdated || application_of.contains(id) || (own.contains(id) && own.at(id).should_run);
     return !matters || grid.is_known_to(source, id);
   });
-  // An explicit removal is deliberate, unlike a server that is merely missing from the list.
+  // Do not keep a server that the replica removes explicitly. Unlike a mere omission from the list, that is deliberate.
   for (const auto& [id, service] : message.removed) kept.erase(id);
 
   std::set<std::string> unchanged;
@@ -27,8 +27,8 @@ std::set<std::string> keep_newer_servers(node_protocol::assignment& message, con
     const auto found = own.find(plan.id);
     const bool is_own = found != own.end() && *found->second.configured == configure(plan, node_settings);
     if (!is_own && !(message.is_complete && grid.is_last_plan(plan))) continue;
-    // The source has the same plan, so the server needs no protection. If it was protected until now, treat it as
-    // changed, because the node does not know at which serial the source got the plan.
+    // The replica has sent the same plan, so the node need not keep its own. If it was going to keep it, count the
+    // server as changed, because the node does not know at which serial the replica got the plan.
     if (kept.erase(plan.id) == 0) unchanged.insert(plan.id);
   }
   std::erase_if(message.servers, [&](const descriptor::server_plan& plan) {

@@ -31,8 +31,8 @@ std::map<std::string, own_plan> own_plans(const auto& servers, const plan_store&
   return out;
 }
 
-/// Builds a placeholder plan that only names a server's default output files, including the journal of a non-Ice
-/// program. It is used to read the output of a removed server.
+/// Builds a placeholder plan that only names a server's default output files, including the combined output log of a
+/// non-Ice program. It is used to read the output of a removed server.
 shared_plan plan_of_output(const std::string& server, const configuration& node_settings) {
   descriptor::server_plan plan{.id = server};
   plan.communicators.emplace_back().properties.push_back({"Muster.Ice", "0"});
@@ -436,7 +436,7 @@ void node::send_reports() {
   for (const auto& id : std::exchange(dirty_servers_, {})) {
     auto& record = servers_.at(id);
     const auto status = record.life_cycle.status();
-    // Do not tell the agent about a server from an earlier node process until the node has the server's plan.
+    // If the server was left by an earlier node process, do not report it to the agent until the node has its plan.
     const bool is_known = record.last_reported || record.life_cycle.is_assigned() ||
                           status.state == node_protocol::server_state::destroyed;
     if (shared_.settings.is_agent && is_known) shared_.effects.changed_servers.push_back(status);

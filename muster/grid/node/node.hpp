@@ -33,17 +33,19 @@ class node {
   node(const node&) = delete;
   node& operator=(const node&) = delete;
 
-  /// The driver has found a replica; see `ready::wants_search`.
+  /// Adds a replica that the driver has found in the search that `ready::wants_search` requested.
   void handle_replica_found(const catalog::encoded_proxy& internal_proxy, found_by origin, instant now);
   void handle_connected(link_id link, instant now);
   void handle_message(link_id link, node_protocol::to_node message, instant now);
-  /// The link has closed, or could not be opened.
+  /// Call it when the connection to a replica has closed, or could not be opened.
   void handle_closed(link_id link, const std::string& reason, instant now);
-  /// The replica in this process has abandoned the database `former` and its servers. Moves the node to `database`.
+  /// Moves the node to the grid of `database`. Call it when the replica in this process has abandoned the database
+  /// `former` and its servers.
   void handle_grid_changed(const uuid& former, const uuid& database, instant now);
   /// Sets the load that the next `hello` and `pong` report.
   void handle_load(const node_protocol::load_averages& load) noexcept { load_ = load; }
-  /// `wall_clock` is the time since 1970 at `now`. It is used for timestamps, never for timeouts.
+  /// Sets the wall clock, which is used for timestamps, never for timeouts. `wall_clock` is the time since 1970 at
+  /// `now`.
   void handle_wall_clock(duration wall_clock, instant now) noexcept {
     shared_.wall_clock_offset = wall_clock - now.time_since_epoch();
   }
@@ -57,7 +59,7 @@ class node {
   void handle_call_done(const call_done& done, instant now);
   void handle_process_ended(const process_ended& ended, instant now);
   void handle_process_replaced(const process_replaced& replaced, instant now);
-  /// The driver has finished an `inspection_job`.
+  /// Sends the result of an `inspection_job` (a file read or a call to an admin facet) to the replica that asked.
   void handle_inspected(outgoing reply, instant now);
 
   /// Handles a request from the node's own locator like one from a replica. The answer is in `ready::local_replies`.
@@ -78,7 +80,7 @@ class node {
   [[nodiscard]] bool has_stopped() const noexcept { return has_stopped_; }
   /// The error that made the node stop by itself; empty if there is none.
   [[nodiscard]] const std::string& failure() const noexcept { return failure_; }
-  /// All servers, as the last `poll_ready` has reported them.
+  /// Returns the status of each server, as of the last `poll_ready`.
   [[nodiscard]] std::vector<node_protocol::server_status> statuses() const;
   [[nodiscard]] std::optional<own_server> find_server(const std::string& id) const;
   [[nodiscard]] std::vector<own_server> servers_with(std::string_view adapter_or_group) const;
@@ -95,7 +97,7 @@ class node {
     std::optional<node_protocol::server_status> last_reported;
   };
 
-  /// The notices that apply to the next assignment. That assignment consumes them.
+  /// The notices that a replica has sent ahead of its next `assignment` message. They apply only to that message.
   struct announcements {
     std::set<std::string> removals;
     node_protocol::update_notice update;
@@ -105,7 +107,7 @@ class node {
   struct unfinished_assignment {
     link_id link;
     node_protocol::applied answer;
-    std::set<std::string> unsettled_servers;  ///< the servers that have not applied the assignment yet
+    std::set<std::string> unsettled_servers;  ///< the servers whose changes are still in progress
     bool is_complete{false};
     std::set<std::string> live_servers;  ///< servers that get changed properties without a restart
     std::set<std::string> reviewed_servers;
@@ -158,8 +160,10 @@ class node {
   std::set<std::pair<instant, std::string>> deadlines_;
   std::set<std::string> dirty_servers_;  ///< the servers that may have changed since the last `poll_ready`
   std::vector<unfinished_assignment> assignments_;
-  std::set<std::string> found_on_disk_;       ///< the servers found at startup; the first assignment clears this
-  std::set<std::string> undecided_removals_;  ///< unassigned servers whose data a later assignment may still delete
+  /// The servers whose directories the node found at startup. Cleared when a replica first sends the list of servers.
+  std::set<std::string> found_on_disk_;
+  /// Servers that are no longer deployed here, and whose data the master may still tell the node to delete.
+  std::set<std::string> undecided_removals_;
   announcements announced_;
   std::vector<link_id> reported_links_;  ///< the links on which the node has sent its first report
 

@@ -15,7 +15,7 @@ namespace muster::grid_node {
 
 struct options {
   descriptor::node_facts facts{};        ///< the values of `${node.*}` in descriptors
-  uuid incarnation{};                    ///< random, and new at each start of the node
+  uuid incarnation{};                    ///< a random id that changes at each start of the node
   configuration server_configuration{};  ///< the node adds this to the configuration of each server
   /// The activation and deactivation timeout of servers that have none of their own.
   duration wait_time{std::chrono::seconds{60}};
@@ -26,9 +26,10 @@ struct options {
   bool traces_servers{false};             ///< log each change of a server's state
   bool traces_adapters{false};            ///< log each registration of an adapter
   bool traces_replicas{false};            ///< log each message in which a replica assigns servers to this node
-  bool is_drained{false};                 ///< the value that the `store_drained` action last wrote to disk
-  bool is_agent{false};                   ///< an agent shares the node's sessions; see `ready::for_agent`
-  /// Whether this node may run programs. The node only reports this setting; the driver enforces it.
+  bool is_drained{false};                 ///< whether the node is drained, as last stored on disk
+  bool is_agent{false};                   ///< the node is part of an agent, which shares its sessions
+  /// Whether this node may run programs. The class `node` only reports this setting to the replicas, and does not
+  /// enforce it.
   bool runs_programs{true};
   /// The grid to which the node belongs, as last stored on disk. Nullopt if the node is new, or if the operator has
   /// pointed it at another grid.

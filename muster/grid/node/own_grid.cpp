@@ -189,7 +189,8 @@ void own_grid::note_plans(const std::vector<descriptor::server_plan>& plans,
   auto& records = current_->details.servers;
   std::erase_if(records, [this](const auto& entry) { return has_dropped(entry.first); });
   for (const auto& plan : plans) {
-    // A session's allocation changes the plan, but is not a new version of the server.
+    // Keep the existing record while a client session has allocated the server. An allocation changes the plan, but is
+    // not a new version of the server.
     if (plan.allocation != 0 && records.contains(plan.id)) continue;
     const node_protocol::server_record record{node_protocol::fingerprint_of(plan), names_in(plan, by_adapter)};
     if (std::exchange(records[plan.id], record) != record) file_.note_change();
@@ -224,8 +225,8 @@ node_protocol::missing_changes own_grid::missing_changes(const replication::comp
     out.kept_fingerprints.emplace(id, record.fingerprint);
   }
   if (!lacks) return out;
-  // A stale replica of another term needs the servers' names, because it may remain the only replica that clients can
-  // reach. A lagging slave does not need them, because it will catch up.
+  // Send the servers' adapter, object and service names to a stale replica of another term, because it may remain the
+  // only replica that clients can reach. A lagging slave does not need them, because it will catch up.
   const bool needs_names = is_outdated && !found.has_same_terms();
   for (const auto& [id, serial] : current_->servers->changed_at) {
     if (serial <= found.fork.value() || serial == inherited_serial) continue;
@@ -260,8 +261,8 @@ std::vector<std::string> own_grid::replicas_not_replaced(const std::string& stra
   std::vector<std::string> out;
   for (const auto& known : current_->replicas) {
     const auto& name = known.address.name;
-    // If only one address is configured, a matching replica name is enough to count as replaced. That address may be a
-    // DNS name that now resolves to a new machine.
+    // If the node has only one configured address, a replica counts as replaced as soon as the other grid's replica has
+    // its name. The hosts need not match, because the address may be a DNS name that now resolves to a new machine.
     if (name == stranger && current_->configured.size() == 1) continue;
     const auto found = replaced_.find(name);
     if (found == replaced_.end() || found->second != other_database) out.push_back(name);

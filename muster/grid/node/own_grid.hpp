@@ -16,15 +16,16 @@ namespace muster::grid_node {
 
 /// How far the node trusts an assignment from its *source*, the replica that assigns its servers.
 struct authority {
-  /// The source is stale, but may still catch up. Until then it has no changes that are new to the node.
+  /// The replica that assigns the servers is stale, but may still catch up. Until then, none of its changes are new to
+  /// the node.
   bool is_outdated{false};
-  /// The source lacks the changes after this serial, and no operator has discarded them.
+  /// The replica that assigns the servers lacks the changes after this serial, and no operator has discarded them.
   std::uint64_t known_up_to{std::numeric_limits<std::uint64_t>::max()};
   std::uint64_t seen_up_to{0};  ///< the last serial that the node had seen before this assignment
-  /// An operator has discarded the changes that the source lacks, so its assignment applies even to the servers in
-  /// `server_history::kept`.
+  /// An operator has discarded the changes that the assigning replica lacks. So its plans also replace the newer ones
+  /// that the node has kept (`server_history::kept`).
   bool overrules{false};
-  /// The source's database was restored from a backup, so its plans may be older than the node's.
+  /// The assigning replica's database was restored from a backup, so its plans may be older than the node's.
   bool is_restored{false};
 };
 
@@ -38,8 +39,8 @@ class own_grid {
   [[nodiscard]] std::optional<uuid> database() const;
   /// Joins the grid of `new_database`. Forgets the former grid, and the servers that it deployed.
   void join(const uuid& new_database);
-  /// Like `join`, but the node keeps the former grid's servers. They count as *inherited* until an assignment from the
-  /// new grid mentions them.
+  /// Joins the grid of `new_database`, but keeps the former grid's servers. Each counts as *inherited* until a replica
+  /// of the new grid mentions it in an `assignment`.
   void join_with_servers(const uuid& new_database);
   [[nodiscard]] bool is_inherited(const std::string& server) const;
   /// Replaces the known replicas with the master's list, so that replicas that an operator has removed disappear. The
@@ -51,28 +52,28 @@ class own_grid {
   [[nodiscard]] const std::vector<node_protocol::member>& replicas() const { return current_->replicas; }
   [[nodiscard]] std::size_t replica_count() const noexcept { return current_ ? current_->replicas.size() : 0; }
 
-  /// The history that the node has seen. Empty until a source has sent its history.
+  /// The terms and the last serial of the database, as far as the node has seen them. Empty until `set_history`.
   [[nodiscard]] const node_protocol::known_history& history() const;
-  /// Records the source's history. To avoid a write at each ping in a busy grid, a new serial triggers a write only if
-  /// `concerns_servers` is set.
+  /// Records the terms and the last serial of `source`, the replica that assigns the node's servers. To avoid a write
+  /// at each ping in a busy grid, a new serial triggers a write only if `concerns_servers` is set.
   void set_history(const node_protocol::replica_status& source, bool concerns_servers);
   /// Compares the replica's history with the node's. If either has no terms, the replica counts as up to date.
   [[nodiscard]] replication::comparison compare_with(const node_protocol::replica_status& replica) const;
 
   [[nodiscard]] bool is_known_to(const authority& source, const std::string& server) const;
-  /// Whether the last recorded assignment lacks this server. False if no assignment is recorded.
+  /// Whether the server is missing from the recorded list of this node's servers. False if no list is recorded.
   [[nodiscard]] bool has_dropped(const std::string& server) const;
   /// Records at which serial each server of the assignment last changed. `unchanged` are the servers whose plans the
   /// node already had. `kept` maps the servers for which the node keeps its own plan to their applications.
   void note_servers(const node_protocol::assignment& message, const std::set<std::string>& unchanged,
                     const std::map<std::string, std::string>& kept);
-  /// Records each plan's fingerprint and names. Call it after `note_servers`, with the assignment's
-  /// `server_notice::objects`.
+  /// Records a hash of each plan, and the names under which clients find its server. Call it after `note_servers`, with
+  /// the assignment's `server_notice::objects`.
   void note_plans(const std::vector<descriptor::server_plan>& plans,
                   const std::vector<catalog::encoded_proxy>& objects);
   /// Whether this is the plan that `note_plans` last recorded for its server.
   [[nodiscard]] bool is_last_plan(const descriptor::server_plan& plan) const;
-  /// The ids of the servers in the last assignment, and of those that the node keeps.
+  /// The ids of the servers that a replica last assigned, and of those for which the node keeps its own newer plan.
   [[nodiscard]] std::set<std::string> noted_servers() const;
   [[nodiscard]] bool keeps_servers() const { return current_ && current_->servers && !current_->servers->kept.empty(); }
   /// Builds the message that tells a replica which changes it lacks. `found` is the result of `compare_with`.
@@ -83,15 +84,15 @@ class own_grid {
   [[nodiscard]] std::vector<std::string> replicas_apart_from(const std::string& name,
                                                              const node_protocol::replica_status& status) const;
 
-  /// Handles the status of a *stranger*, a replica of another database. Records which known replicas have been replaced
-  /// by the active replicas that it lists.
+  /// Handles the status of a replica of another grid. If an active replica in that status has taken the place of one of
+  /// this grid's replicas, records the latter as replaced.
   void note_stranger(const node_protocol::replica_status& status);
   /// The names of the grid's replicas that have not been replaced by a replica of `other_database`. `stranger` names
   /// the replica of that database to which the node's configuration leads.
   [[nodiscard]] std::vector<std::string> replicas_not_replaced(const std::string& stranger,
                                                                const uuid& other_database) const;
 
-  /// Asks the host to store the grid if it has changed. Call it after each batch of inputs.
+  /// Starts writing the node's record of its grid to disk, if it has changed. Call it after each batch of inputs.
   void store();
   /// Handles the result of `store`. Returns false if `done` is for another action.
   bool handle(const action_done& done) { return file_.handle(done); }

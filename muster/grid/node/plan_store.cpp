@@ -25,7 +25,8 @@ plan_store::plan_store(context& shared) : shared_{shared}, file_{shared, event{s
   const auto& settings = shared.settings;
   if (settings.stored_plans.empty()) return;
   if (settings.grid) database_ = settings.grid->database;
-  // Clear the file. Otherwise the node would start stale plans when the operator turns the option on again.
+  // If starting without a replica is turned off, clear the file of stored plans. Otherwise the node would run stale
+  // plans when the option is turned on again.
   if (!settings.starts_without_replica) {
     file_.note_change();
     return;

@@ -9,21 +9,22 @@
 namespace muster::grid_node {
 
 /// Stores the plans of the servers that can start without a replica. If a starting node finds no replica to assign its
-/// servers, it runs these plans until the first assignment arrives.
+/// servers, it runs these plans until a replica sends it the current ones.
 class plan_store {
  public:
   using plan_map = std::map<std::string, descriptor::server_plan>;
 
   explicit plan_store(context& shared);
 
-  /// Updates the plans from an accepted assignment. The plans of the servers in `kept` stay as they are.
+  /// Updates the plans from a replica's list of servers. The plans of the servers in `kept` stay as they are.
   void note(const node_protocol::assignment& message, const std::set<std::string>& kept);
-  /// Returns true once, when the wait for the first assignment times out. The wait is extended while a source responds.
+  /// Returns true, once, when the node should stop waiting for a replica and start servers from the stored plans. The
+  /// wait is extended while the replica that will assign the servers responds (`hears_source`).
   [[nodiscard]] bool poll_due(bool hears_source);
   [[nodiscard]] const plan_map& plans() const noexcept { return plans_; }
   [[nodiscard]] instant next_deadline() const noexcept { return std::min(due_at_, file_.next_deadline()); }
 
-  /// Asks the host to store the plans if they have changed. Call it after each batch of inputs.
+  /// Starts writing the plans to disk if they have changed. Call it after each batch of inputs.
   void store();
   /// Handles the result of `store`. Returns false if `done` is for another action.
   bool handle(const action_done& done) { return file_.handle(done); }

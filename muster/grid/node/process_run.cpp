@@ -109,8 +109,8 @@ void process_run::handle(const call_done& done, const shared_plan& desired) {
 void process_run::stop(bool is_listed) {
   const bool has_callers = is_listed && is_active() && checks.failure.empty();
   const auto delay = has_callers && is_service_without_ice(*running_plan) ? withdrawal_time : duration{};
-  // A server that is still starting gets time to register its process object, so that the node can shut it down through
-  // that object.
+  // A server that is still starting gets time to register its `Ice::Process` object, so that the node can shut it down
+  // through that object.
   if (state == server_state::activating && running_plan->registers_process && registered.process.is_null()) {
     ask_to_end_at = std::min(deadline, effects.now() + deactivation_timeout / 2);
   } else if (delay != duration{}) {

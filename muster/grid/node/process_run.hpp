@@ -18,14 +18,15 @@ using node_protocol::server_state;
 /// active. (A server that has nothing to register is active immediately.)
 inline constexpr duration server_start_period = std::chrono::seconds{1};
 
-/// One run of a server: from the start or adoption of its process until that process and its leftovers (host.hpp) have
+/// One run of a server: from the start or adoption of its process until that process and all its descendants have
 /// exited. It holds all state that must not carry over to the next process. `server` decides when to stop the process,
 /// and this struct carries out the stop.
 struct process_run {
   using registration = std::variant<node_protocol::register_adapter, node_protocol::register_process>;
   using adapter_map = std::map<std::string, catalog::encoded_proxy>;
 
-  /// The registration that makes the server active. It waits until the host has found the process that sent it.
+  /// The registration that makes the server active. Its answer is deferred until `server_host` has found the process
+  /// that sent it.
   struct held_registration {
     std::uint64_t ticket{0};
     registration command;
@@ -37,8 +38,9 @@ struct process_run {
     catalog::encoded_proxy process{};  ///< the *process object* (`Ice::Process`); null until it registers
     adapter_map adapters{};
     std::set<std::string> ever_seen{};  ///< the ids of all adapters registered so far, even if deregistered since
-    bool is_identified{false};          ///< the host has been told to make the registering process the server's process
-    bool may_lack_one{false};           ///< the process was adopted while starting, so a registration may be lost
+    /// `server_host` has been told to treat the process that registered as the server's main process.
+    bool is_identified{false};
+    bool may_lack_one{false};  ///< the process was adopted while starting, so a registration may be lost
     std::optional<held_registration> held{};
     /// A *rival* is a second process of this server. After the node refuses a rival's registration, the rival exits and
     /// deregisters its adapters. So the node ignores deregistrations until this time.
@@ -58,7 +60,7 @@ struct process_run {
     std::set<std::uint64_t> tickets{};          ///< identify the pending calls of the running check
     std::optional<std::string> call_failure{};  ///< set if a call of the running check has failed
     std::uint32_t failure_count{0};             ///< consecutive failed checks
-    std::string failure{};                      ///< see `server_condition::check_failure`
+    std::string failure{};                      ///< why the health check fails; empty if it does not
     bool has_passed{false};
     node_protocol::check_warning warning{};
     std::optional<instant> unchecked_since{};  ///< since when the node has been unable to run the check
@@ -72,7 +74,7 @@ struct process_run {
     instant terminate_all_at{instant_never};
   };
 
-  /// `plan` is null for a process that the node has found and cannot adopt.
+  /// Begins a run. `plan` is null if an earlier node process left the process running, and it cannot be adopted.
   process_run(server_effects sink, const shared_plan& plan, duration stop_timeout)
       : effects{std::move(sink)}, started_plan{plan}, running_plan{plan}, deactivation_timeout{stop_timeout} {}
 
@@ -86,17 +88,18 @@ struct process_run {
   /// Whether the process has made all the registrations that the server needs to become active. `incoming`, if not
   /// null, counts as already made.
   [[nodiscard]] bool has_all_registrations(const registration* incoming) const;
-  /// Reports the registration to the host, which identifies the process that sent it. Returns true if the answer to
-  /// `requester` is deferred until the host has done so.
+  /// Reports the registration to `server_host`, which identifies the process that sent it. Returns true if the answer
+  /// to `requester` is deferred until then.
   [[nodiscard]] bool hold_until_identified(const registration& command, const caller& requester);
 
   [[nodiscard]] bool lacks_properties_of(const shared_plan& desired) const noexcept {
     return is_running() && !is_outdated && (running_plan != desired || delivery.repeats);
   }
   void deliver_properties(const shared_plan& desired);
-  /// Why the process has not received its changed properties; see `server::delivery_failure`.
+  /// Explains why the running process lacks its changed properties; empty if it has them. A process without an
+  /// Ice.Admin object cannot receive them, but that is a failure only if `is_strict` is set.
   [[nodiscard]] std::string delivery_failure(const shared_plan& desired, bool is_strict) const;
-  /// Handles the result of a property delivery or of the shutdown request. Ignores other calls.
+  /// Handles the result of a call that sets the process's properties or shuts it down. Ignores other calls.
   void handle(const call_done& done, const shared_plan& desired);
 
   /// Begins the deactivation, and asks the process to exit. If the server `is_listed` in service discovery, the request
@@ -112,9 +115,9 @@ struct process_run {
 
   const server_effects effects;
   server_state state{server_state::activating};  ///< `inactive` only just before the run is destroyed
-  std::int32_t pid{0};                           ///< 0 until the host has started the process
+  std::int32_t pid{0};                           ///< 0 until the process has started
   const shared_plan started_plan;
-  shared_plan running_plan;  ///< `started_plan`, or the plan whose properties were last sent to the process
+  shared_plan running_plan;  ///< the plan whose properties the process last got, at its start or later
   instant start_time{};
   std::optional<instant> activation_time;
   instant deadline{instant_never};  ///< when the activation or the deactivation times out

@@ -7,7 +7,8 @@ namespace {
 
 properties_by_facet group_by_facet(const descriptor::server_plan& plan) {
   properties_by_facet facets;
-  const auto& server_properties = facets["Properties"];  // the loop below fills this first, before any service
+  // The server's own properties. The loop below fills them in before it handles any IceBox service.
+  const auto& server_properties = facets["Properties"];
   const auto facet_of = [&](const std::string& service) -> std::string {
     if (service.empty()) return "Properties";
     const auto found = server_properties.find("IceBox.UseSharedCommunicator." + service);

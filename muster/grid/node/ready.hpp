@@ -26,7 +26,7 @@ struct shut_down_process {
   duration timeout{};
 };
 
-/// Calls `Ice::PropertiesAdmin::setProperties` on a facet of the process object.
+/// Calls `Ice::PropertiesAdmin::setProperties` on a facet of the server's Ice.Admin object.
 struct set_properties {
   catalog::encoded_proxy process;
   std::string facet;
@@ -38,16 +38,17 @@ struct map_user {
   std::string user;
 };
 
-/// Succeeds if a thread of the adapter behind the proxy answers, whether or not the object exists.
+/// Pings an object adapter as a health check. Any answer counts as success, even that the object does not exist.
 struct ping_adapter {
   catalog::encoded_proxy proxy;
   duration timeout{};
 };
 
-/// Runs a check whose protocol is not Ice.
+/// Runs a health check that does not use Ice, such as a TCP or HTTP check.
 struct check_port {
   descriptor::health_check check;
-  /// Set while the process is starting. If the check passes, `call_done::text` then holds any `check_warning` text.
+  /// Whether a passing check should return its warning, if any, in `call_done::text`. Set while the process is
+  /// starting.
   bool wants_warning{false};
   /// The address that service discovery lists, if the checked port belongs to a service. An empty string means the
   /// machine's address.
@@ -87,7 +88,7 @@ struct inspection_job {
   std::uint64_t request{0};
   node_protocol::inspection content;
   shared_plan server{};              ///< null to inspect the node itself
-  catalog::encoded_proxy process{};  ///< the process object, for a call to a server's facet
+  catalog::encoded_proxy process{};  ///< the server's Ice.Admin object, for a call to one of its facets
   bool is_removed{false};            ///< the node no longer has the server, so `server` only names its output files
 };
 
@@ -114,8 +115,8 @@ struct ready {
   /// Set when the revocations have changed. The driver closes and rejects connections with these certificates.
   std::optional<trust::revocations> revoked;
   std::vector<event> events;
-  /// The host stores each record in order with its server's actions. A call that `changes_process` waits until the
-  /// record is stored.
+  /// The records with which a later node process can adopt the servers. Each is stored in order with its server's
+  /// actions. A call that shuts the server down or sets its properties waits until the record is stored.
   std::vector<adoption_record> records;
   std::vector<host_action> actions;
   std::vector<outgoing> messages;
@@ -134,10 +135,10 @@ struct ready {
   /// All replicas of the grid. Set together with `wants_search`, but only while the master responds. A replica that is
   /// not listed was removed by an operator, so the driver forgets that replica's locator before it searches.
   std::vector<node_protocol::member> members;
-  /// The internal endpoints of replicas of another database. The driver forgets any locator that it has learned of and
-  /// that reported one of them.
+  /// The internal endpoints of replicas of another database. The driver forgets each learned (not configured) locator
+  /// that has reported one of these replicas.
   std::set<std::string> strangers;
-  std::vector<node_protocol::reply> local_replies;            ///< see `node::handle_local_request`
+  std::vector<node_protocol::reply> local_replies;            ///< the answers to the node's own locator
   std::vector<catalog::encoded_proxy> own_objects;            ///< the well-known objects of this node's servers
   std::vector<node_protocol::server_status> changed_servers;  ///< filled only if `options::is_agent` is set
   /// Session events for the agent; filled only if `options::is_agent` is set. The agent's outgoing messages do not pass

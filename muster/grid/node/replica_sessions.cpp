@@ -60,7 +60,8 @@ void replica_sessions::handle_replica_found(const catalog::encoded_proxy& intern
   auto* peer = find_or_add(internal_proxy);
   if (peer == nullptr) return;
   peer->is_found = true;
-  // Any process on the network can answer a discovery, so only a starting node lets the answer choose its grid.
+  // Only a starting node lets an answer to IceLocatorDiscovery choose its grid, because any process on the network can
+  // send such an answer.
   if (origin == found_by::configuration || (origin == found_by::discovery && !has_assignment())) peer->is_named = true;
 }
 
@@ -72,7 +73,7 @@ void replica_sessions::handle_traffic(link_id link) {
   auto& peer = replica_of(link);
   if (!peer.is_open) return;
   peer.deadline = peer.session_timeout == duration{} ? instant_never : shared_.now + peer.session_timeout;
-  note_silence(peer);  // the silence deadline may have passed while this process was paused
+  note_silence(peer);  // check for silence first: its deadline may have passed while this process was paused
   if (std::exchange(peer.is_silent, false)) shared_.tell_agent({session_kind::responsive, link});
   // Do not watch older replicas for silence, because they may ping less often.
   if (peer.version >= node_protocol::version_with_agents) {
@@ -107,8 +108,8 @@ void replica_sessions::handle(link_id link, const node_protocol::welcome& messag
   peer.status = message.status;
   if (dismiss_if_outdated_copy(peer)) return;
   peer.status = {};
-  // Join the grid now. Otherwise a replica of another grid could answer at a listed address before the node has a
-  // source.
+  // A new node joins the grid as soon as a configured replica answers. If it waited for its list of servers, a replica
+  // of another grid could answer first at one of the listed replicas' addresses.
   if (!grid_.database() && peer.is_named) grid_.join(message.status.log_position.database);
   peer.is_open = true;
   peer.session_timeout = message.session_timeout;
@@ -137,7 +138,7 @@ void replica_sessions::handle(link_id link, const node_protocol::replica_status&
   review(replica_of(link));
   for (const auto& address : message.replicas) {
     if (std::ranges::find(old_status.replicas, address) != old_status.replicas.end()) continue;
-    // The listed replica has just become active, so earlier failures to connect to it no longer matter.
+    // Connect at once and reset the backoff, because the listed replica has just become active.
     if (auto* peer = find_or_add(address.internal); peer != nullptr && !peer->link) {
       peer->retry_backoff.reset();
       peer->deadline = shared_.now;
@@ -173,8 +174,8 @@ std::optional<authority> replica_sessions::accept(link_id link, const node_proto
   authority granted{.is_outdated = is_outdated(peer), .seen_up_to = grid_.history().serial};
   granted.is_restored = std::ranges::any_of(peer.status.terms, &node_protocol::term_start::is_begun_by_copy);
   const bool has_history = !grid_.history().terms.empty();  // false if the node has just joined this database
-  // `compare_with` reports no shortfall if only the unreplicated changes of a restored database are missing. Count them
-  // as missing here, so that a second restore does not stop the programs that those changes deployed.
+  // `compare_with` ignores missing changes that were made on a restored database and never replicated. Count them as
+  // missing here, so that a second restore does not stop the programs that those changes deployed.
   const bool lacks_changes = found.shortfall == shortfall::none
                                  ? granted.is_restored && found.fork.value() < granted.seen_up_to
                                  : found.shortfall != shortfall::given_up;
@@ -317,8 +318,8 @@ bool replica_sessions::follow_stranger(replica& peer, const node_protocol::welco
   }
   if (peer.is_named) {
     const auto& facts = shared_.settings.facts;
-    // Advise the operator to overwrite the empty grid, not the one with data. A new grid has one change: its first
-    // token.
+    // Advise the operator to overwrite the empty grid, not the one with data. A grid with serial 1 counts as empty,
+    // because that change only created its first token.
     const bool is_own_grid_empty = grid_.history().serial <= 1 && message.status.log_position.serial > 1;
     const auto& emptied = is_own_grid_empty ? keepers.front() : message.replica;
     const auto& source = is_own_grid_empty ? message.replica : keepers.front();
@@ -337,7 +338,8 @@ bool replica_sessions::follow_stranger(replica& peer, const node_protocol::welco
 
 std::vector<std::string> replica_sessions::replicas_that_may_be_ahead_of(const replica& peer) const {
   auto keepers = grid_.replicas_apart_from(peer.name, peer.status);
-  // A copy has the same name as its original, so the list above omits the original.
+  // If the list is empty, add the master that the node follows. `peer` may be a clone of that master with the same
+  // name, in which case the call above has omitted the master.
   const auto* source = source_ && source_ != peer.link ? find(*source_) : nullptr;
   if (keepers.empty() && source != nullptr && source->status.is_master) keepers.push_back(source->name);
   return keepers;
@@ -407,12 +409,14 @@ bool replica_sessions::is_outdated(const replica& peer) const {
       if (found.relation == replication::relation::predecessor) return true;
       [[fallthrough]];
     case shortfall::by_copy:
-      // A master that lacks changes here was restored from a backup. Accept it only if no other replica is left.
+      // A slave that lacks changes is stale. A master that lacks them was restored from a backup, and is stale as long
+      // as another replica may still have them.
       return !peer.status.is_master || !replicas_that_may_be_ahead_of(peer).empty();
     case shortfall::by_promotion:
     case shortfall::given_up:
-      // Accept a master, which may have been promoted without knowing the later terms. A slave is stale if it is left
-      // over from an old term, or if it knows its master's term but does not have that master's data yet.
+      // A master does not count as stale here, because it may have been promoted without knowing the later terms. A
+      // slave is stale if it is left over from an old term, or if it knows its master's term but does not have that
+      // master's data yet.
       return !peer.status.is_master && (found.relation != replication::relation::successor ||
                                         peer.status.log_position.serial + 1 < peer.status.terms.back().first_serial);
   }
@@ -492,8 +496,8 @@ bool replica_sessions::may_be_source(const replica& peer) const {
              other.log_position.term > position.term;
     });
   }
-  // A stale master may become the source only before the node's first assignment. After a power cut, stale plans are
-  // better than none; see `keep_newer_servers`.
+  // Switch to a stale master only if no replica has assigned servers to this node yet, as after a power cut. Stale
+  // plans are then better than none, and `keep_newer_servers` prevents a rollback.
   if (peer.status.is_master && applied_position_ && peer.link != source_) return false;
   if (applied_position_ && grid_.compare_with(peer.status).shortfall == shortfall::by_copy) return false;
   if (applied_position_ && applied_position_->database == grid_.database()) {
@@ -510,8 +514,8 @@ void replica_sessions::choose_source() {
     const bool is_preferred = grid_.database() || peer.is_named;
     const bool is_source = peer.link == source_;
     const bool is_master = is_believed_master(peer);
-    // If two masters have the same `chosen_term_of`, one is a copy of the other. Keep the current source until they
-    // have resolved that themselves.
+    // Two masters with the same `chosen_term_of` are an original and its clone. Stay with the master that the node
+    // already follows until they have resolved the conflict themselves.
     const bool stays = is_source && is_master;
     return std::tuple{is_master,       is_preferred, chosen_term_of(peer.status), stays, position.term,
                       position.serial, is_source};

@@ -22,7 +22,7 @@ class replica_sessions {
  public:
   replica_sessions(context& shared, own_grid& grid);
 
-  /// The driver has found a replica; see `ready::wants_search`.
+  /// Adds a replica that the driver has found in the search that `ready::wants_search` requested.
   void handle_replica_found(const catalog::encoded_proxy& internal_proxy, found_by origin);
   void handle_closed(link_id link, const std::string& reason);
 
@@ -48,7 +48,7 @@ class replica_sessions {
   /// The version of the protocol on an open link.
   [[nodiscard]] std::uint32_t version_of(link_id link) const { return find(link)->version; }
 
-  /// Opens and closes links, searches for replicas, and subscribes to the source's assignments. Call it after each
+  /// Opens and closes links, searches for replicas, and asks one replica for the servers to run. Call it after each
   /// batch of inputs.
   void advance();
   [[nodiscard]] instant next_deadline() const noexcept;
@@ -72,8 +72,8 @@ class replica_sessions {
     std::optional<link_id> link{};
     /// With a link, the time when the link times out. Without one, the time of the next attempt to connect.
     instant deadline{};
-    /// The serial that the node knew when it opened the link, or at the replica's last status or ping. An up-to-date
-    /// replica has reached this serial by its next message.
+    /// The serial that the replica must have reached by its next message to count as up to date. It is the node's
+    /// latest known serial as of the replica's last status or ping, or as of the opening of the link.
     std::uint64_t serial_due{0};
     bool is_open{false};
     std::uint32_t version{0};
@@ -81,7 +81,7 @@ class replica_sessions {
     duration session_timeout{};
     node_protocol::replica_status status{};
     std::vector<node_protocol::member> members{};  ///< the last `member_list` of this session
-    std::string logged_failure{};                  ///< the same failure is logged only once
+    std::string logged_failure{};                  ///< the last logged failure, so that it is not logged again
 
     instant silent_at{instant_never};
     bool is_silent{false};
@@ -98,14 +98,14 @@ class replica_sessions {
   [[nodiscard]] bool is_listed_by_a_replica(const std::string& endpoints) const;
   void close(replica& peer, const std::string& reason);
   [[nodiscard]] bool is_stranger(const node_protocol::replica_status& status) const;
-  /// Handles a replica of another grid: moves the node to that grid if this is allowed. Otherwise closes the link, and
-  /// returns false.
+  /// Handles a replica of another grid. If that grid has replaced all of the node's replicas, and the configured
+  /// locator leads to it, moves the node there. Otherwise closes the link, and returns false.
   [[nodiscard]] bool follow_stranger(replica& peer, const node_protocol::welcome& message);
   /// The other replicas that may have the changes that `peer` lacks. If there are none, `peer` is all that is left of
   /// the grid.
   [[nodiscard]] std::vector<std::string> replicas_that_may_be_ahead_of(const replica& peer) const;
-  /// Closes the link to a restored or cloned copy that lacks changes, unless no other replica may have them. Returns
-  /// whether it closed the link.
+  /// Closes the link if `peer` runs on a restored or cloned database that lacks changes, and another replica may still
+  /// have those changes. Returns whether it closed the link.
   bool dismiss_if_outdated_copy(replica& peer);
   /// Whether the replica is stale: it lacks changes that are not lost for good, because it may still catch up or
   /// another replica may have them.
@@ -116,7 +116,8 @@ class replica_sessions {
   /// Call it when the replica has sent its history. Tells the agent whether the replica is stale, and tells the replica
   /// which changes it lacks.
   void review(replica& peer);
-  /// Records the source's history. If that history invalidates the last complete assignment, subscribes again instead.
+  /// If `peer` is the replica that assigns the node's servers, records its terms and serial. If they show that its last
+  /// list of servers is no longer valid, requests the complete list again instead.
   void follow_source(const replica& peer);
   void complain_about_master(const replica& peer);
   void note_silence(replica& peer);
@@ -132,7 +133,7 @@ class replica_sessions {
 
   context& shared_;
   own_grid& grid_;
-  std::map<std::string, replica> replicas_;  ///< by the text of their internal endpoints
+  std::map<std::string, replica> replicas_;  ///< keyed by each replica's internal endpoints
   std::uint64_t last_link_{0};
   backoff search_backoff_;
   instant search_at_;
@@ -141,14 +142,16 @@ class replica_sessions {
   std::set<std::string> complained_about_;  ///< the names of the replicas for which a problem has been logged
   bool complains_about_master_{false};
   std::optional<link_id> source_;
-  /// The node has subscribed to a source, whose first assignment will list all servers. Partial assignments that
-  /// arrive before that one belong to an earlier subscription, and are ignored.
+  /// Set from a subscription until the replica answers with the complete list of servers. Partial lists that arrive
+  /// meanwhile belong to an earlier subscription, and are ignored.
   bool awaits_complete_assignment_{false};
-  bool was_source_outdated_{false};  ///< whether the source was stale at its last complete assignment
+  /// Whether the assigning replica was stale when it last sent the complete list of servers.
+  bool was_source_outdated_{false};
   std::optional<node_protocol::position> applied_position_;
-  std::uint64_t latest_term_{0};  ///< the highest term (see `chosen_term_of`) of any source in this database
-  /// Until then, a starting node does not choose a slave as its source while a link is still opening. That link may
-  /// lead to the master.
+  /// The highest term (see `chosen_term_of`) of any replica of this database that has assigned the node's servers.
+  std::uint64_t latest_term_{0};
+  /// Until this time, a starting node does not take its list of servers from a slave while a link is still opening,
+  /// because that link may lead to the master.
   std::optional<instant> master_wait_deadline_;
 };
 

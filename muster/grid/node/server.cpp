@@ -177,7 +177,7 @@ void server::install(const std::string& account) {
 }
 
 void server::fail_install(const error& cause) {
-  if (!desired_plan_ || installed_.plan != desired_plan_) return;  // The plan has changed meanwhile.
+  if (!desired_plan_ || installed_.plan != desired_plan_) return;  // Skip a plan that is no longer wanted.
   installed_.failure = cause.message;
   if (std::exchange(installed_.reported_failure, cause.message) != cause.message || !run_) {
     effects_.log(severity::error, "server_not_installed")
@@ -218,7 +218,7 @@ void server::finish_spawn(const action_done& done) {
   configure_check();
   effects_.log(severity::info, "server_started").with("pid", done.pid);
   run_->deadline = shared_.now + timeout_or_default(run_->running_plan->activation_timeout_s);
-  check_activation();  // The process may have registered before this report of its start arrived.
+  check_activation();  // Check now, because the process may have registered before its start was reported.
 }
 
 void server::check_activation() {
@@ -278,7 +278,7 @@ void server::delay_restart() {
   }
 }
 
-// --- Reports of the host, and results of calls ---
+// --- Results of file and process operations, and of remote calls ---
 
 void server::handle(const action_done& done) {
   if (const auto waiter = host_waiters_.extract(done.ticket)) {
@@ -312,7 +312,7 @@ void server::handle(const call_done& done) {
   health_.take_error_output(done);
   if (!run_) return;
   run_->handle(done, desired_plan_);
-  // A disabled server could not start again, so it keeps a process that fails its check.
+  // Do not stop a disabled server's process after a failed check, because the server could not start again.
   if (!health_.finish_check(*run_, done) || !is_enabled()) return;
   record_failure("it failed its check: " + run_->checks.failure);
   history_.ends.add(shared_.wall_clock_ms(), "a forced stop after a failed health check");
@@ -382,8 +382,8 @@ void server::become_inactive() {
 
 instant server::next_deadline() const noexcept {
   const auto if_ahead = [&](instant time) { return time > shared_.now ? time : instant_never; };
-  // A pending `prove_server` needs a wake-up at the end of the start period. After that, each health check re-evaluates
-  // it.
+  // If a rollout waits for this server to be healthy (`prove_server`), wake up once it has been active for
+  // `server_start_period`. After that, each health check re-evaluates the request.
   const auto proven_at =
       proof_.is_pending() && is_active() ? *run_->activation_time + server_start_period : instant_never;
   return std::min({run_ ? std::min(run_->next_deadline(), health_.next_deadline(*run_)) : instant_never,

@@ -37,7 +37,8 @@ class server {
   bool note_assigned_properties(std::uint64_t hash) noexcept {
     return std::exchange(assigned_properties_, hash) != hash;
   }
-  /// Checks an assigned server again; see `update_notice::reviewed`.
+  /// Retries a failed installation or property update, although the plan is unchanged. Unless `is_live` is set, also
+  /// restarts a process that was started with other properties.
   void review(bool is_live);
   /// Disables the server immediately. Unlike the `enable_server` command, it does not wait for the write to disk,
   /// during which the server could start.
@@ -79,8 +80,8 @@ class server {
   /// Whether the last `assign` and `remove_data` have been carried out, or have failed (see `install_failure`).
   [[nodiscard]] bool is_settled() const noexcept;
   [[nodiscard]] std::string install_failure() const;
-  /// Why the running process lacks changed properties; empty if it has them. A server without a process object cannot
-  /// receive properties, but that is a failure only if `is_strict` is set.
+  /// Why the running process lacks changed properties; empty if it has them. A server without an Ice.Admin object
+  /// cannot receive properties, but that is a failure only if `is_strict` is set.
   [[nodiscard]] std::string delivery_failure(bool is_strict) const {
     return run_ ? run_->delivery_failure(desired_plan_, is_strict) : "";
   }
@@ -107,7 +108,7 @@ class server {
     shared_plan plan;
     shared_plan mapped_plan;  ///< `plan`, with the user replaced by its system account
     std::string failure;
-    std::string reported_failure;  ///< unlike `failure`, it is not cleared when the next attempt begins
+    std::string reported_failure;  ///< the last error; unlike `failure`, it stays during the next attempt
   };
 
   /// Facts about the server's processes that outlive a `process_run`.
@@ -118,8 +119,8 @@ class server {
     std::string start_warning{};
     node_protocol::unplanned_ends ends{};
     std::set<std::string> adapters{};  ///< all adapters that the last process has registered
-    /// An adapter's registration may arrive after its process has ended. So until this time, an inactive server refuses
-    /// to register an adapter that is not in `adapters`.
+    /// Until this time, an inactive server rejects the registration of an adapter that is not in `adapters`, because it
+    /// may be a delayed one from the process that has exited.
     instant late_registrations_until{};
   };
 
@@ -149,7 +150,7 @@ class server {
   [[nodiscard]] result<void> may_start() const;
   [[nodiscard]] result<void> set_adapter(const node_protocol::register_adapter& command);
   [[nodiscard]] const descriptor::adapter_plan* find_adapter(const std::string& id) const;
-  /// The answer to `prove_server`, or nullopt while it is undecided.
+  /// Whether the server has started and is healthy, as the answer to `prove_server`. Nullopt while that is undecided.
   [[nodiscard]] std::optional<result<void>> proof_verdict() const;
 
   [[nodiscard]] server_state state() const noexcept { return run_ ? run_->state : server_state::inactive; }
@@ -180,7 +181,7 @@ class server {
   bool is_start_requested_{false};
   std::vector<start_waiter> start_waiters_;
   std::vector<caller> stop_waiters_;
-  std::map<std::uint64_t, host_waiter> host_waiters_;  ///< by ticket
+  std::map<std::uint64_t, host_waiter> host_waiters_;  ///< the requests that wait for an action, by its ticket
 
   // The state of the server's installation on disk.
   step step_{step::none};

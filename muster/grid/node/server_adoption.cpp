@@ -36,8 +36,8 @@ bool server::adopt(const found_server& directory) {
   check_activation();
   run.registered.is_identified = run.is_active();
   run.registered.may_lack_one = !run.is_active() && found->is_activating;
-  // Tell the host that this process has registered. Otherwise, when it exits, the host would treat one of its helper
-  // processes as the server's new main process.
+  // Tell `server_host` that this process has registered. Otherwise, when it exits, `server_host` would treat one of its
+  // helper processes as the server's new main process.
   auto proxies = std::move(found->adapters);
   if (!found->process.is_null()) proxies.push_back({.proxy = found->process});
   for (const auto& entry : proxies) {
@@ -60,8 +60,8 @@ bytes server::describe_for_successor() const {
     out.undelivered.push_back({facet});
     for (const auto& [name, value] : values) out.undelivered.back().properties.push_back({name, value});
   }
-  // Include the final registration, which is still waiting for the host. This way the record is complete before the
-  // server becomes active.
+  // Include the final registration, even though its sender is not identified yet. This way the adoption record is
+  // complete before the server becomes active.
   auto proxies = run_->registered.adapters;
   const auto* held = run_->registered.held ? &run_->registered.held->command : nullptr;
   if (const auto* process = std::get_if<node_protocol::register_process>(held)) out.process = process->proxy;

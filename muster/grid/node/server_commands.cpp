@@ -73,7 +73,7 @@ void server::handle(const node_protocol::stop_server& /*command*/, const caller&
   const bool was_start_requested = is_start_requested_;
   fail_start({errc::unavailable, "an administrator stopped the server before it was active"});
   if (run_) return stop_waiters_.push_back(requester);
-  foreign_adapters_.clear();  // A process that was started by hand may have left its endpoints registered.
+  foreign_adapters_.clear();  // Forget any endpoints that a process started by hand has left registered.
   shared_.answer(requester,
                  was_start_requested ? result<void>{} : fail(errc::conflict, "the server is already inactive"));
 }
@@ -114,7 +114,7 @@ void server::disable_at_once() {
   set_enabled(false);
   // The request id is 0, which no real request has, so the reply is ignored.
   host_waiters_[effects_.send_to_host(store_enabled{false})] = {{local_link}};
-  // An earlier assignment from a slave may already have started the server.
+  // Stop the server if it is running: a slave may already have told the node to start it.
   if (run_) handle(node_protocol::stop_server{effects_.id}, {local_link});
 }
 
@@ -142,9 +142,10 @@ result<void> server::set_adapter(const node_protocol::register_adapter& command)
   if (adapter == nullptr) return fail(errc::not_found, "server '{}' has no adapter '{}'", effects_.id, command.adapter);
 
   if (command.proxy.is_null()) {
-    // A null proxy deregisters the adapter. A refused rival deregisters all adapters as it exits, and the node cannot
-    // tell which process is the sender. So the node ignores deregistrations for a while after refusing a rival. If the
-    // real server deregisters an adapter in that time, the endpoints stay until its process ends.
+    // A null proxy deregisters the adapter. A second process of this server, whose registration was rejected,
+    // deregisters all adapters as it exits, and the node cannot tell which process is the sender. So the node ignores
+    // deregistrations for a while after such a rejection. If the real server deregisters an adapter in that time, the
+    // endpoints stay until its process exits.
     if (run_ && shared_.now < run_->registered.rival_exit_deadline) return {};
     // A server that deregisters an adapter with `has_server_lifetime` is shutting itself down, for example after
     // Ice.ServerIdleTime.
@@ -155,9 +156,9 @@ result<void> server::set_adapter(const node_protocol::register_adapter& command)
     }
     return {};
   }
-  // While the server is inactive, a registration comes from a process that has ended, or from one that the node did not
-  // start and cannot watch. If the node accepted such endpoints, they could go stale unnoticed. Stale endpoints would
-  // prevent a start on demand, because the node starts a server only for an adapter without endpoints.
+  // Reject the registration while an on-demand server is inactive. It comes from a process that has exited, or that the
+  // node did not start and cannot watch, so the endpoints could go stale unnoticed. They would then prevent a start on
+  // demand, because the node starts a server only for an adapter without endpoints.
   if (!run_ && starts_on_demand() && is_enabled()) {
     return fail(errc::not_found,
                 "the node did not start the process that registers adapter '{}'; to run server '{}' by hand, disable "
@@ -196,8 +197,8 @@ void server::handle(const node_protocol::register_process& command, const caller
   if (auto& process = run_->registered.process; process.is_null() || (is_running() && !is_active())) {
     process = command.proxy;
     // Do not ask a server to exit if it is already stopping itself. With Ice.Admin.DelayCreation, a server may serve a
-    // request and shut itself down before this registration takes effect. Its process object is closed by then, so a
-    // call to it would fail and lead to SIGTERM.
+    // request and shut itself down before this registration takes effect. Its `Ice::Process` object is closed by then,
+    // so a call to it would fail and lead to SIGTERM.
     if (!is_running() && !run_->is_stopping_itself) run_->ask_to_end();
   }
   check_activation();

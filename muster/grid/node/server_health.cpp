@@ -13,7 +13,7 @@ constexpr std::uint32_t crashes_in_a_row = 3;
 /// the uptime of the last failed process.
 constexpr duration probation_min = std::chrono::seconds{10};
 constexpr duration probation_max = std::chrono::minutes{10};
-/// How long a server keeps its last result while the node cannot run its check.
+/// How long a server keeps its last health status while the node cannot run its check.
 constexpr duration unchecked_time_max = std::chrono::minutes{1};
 
 }  // namespace
@@ -147,8 +147,8 @@ void server_health::begin_check(process_run& run) {
     check_port call{*check_, /*wants_warning=*/!checks.has_passed || (may_open_ports && checks.warning.text.empty())};
     if (checks_listed_port()) call.listed_address = descriptor::properties_of(*plan_)("Muster.Service.Address");
     call.listed_ports = listed_;
-    // Once a copy was reachable at the listed address, new processes must be too. Otherwise an update that listens only
-    // on loopback would replace all working copies.
+    // Once a copy of this service was reachable at its address in service discovery, new processes must be too.
+    // Otherwise an update that listens only on loopback would replace all working copies.
     call.must_listen_there = !checks.has_passed && effects_.shared.reachable_listeners.contains(service_);
     checks.tickets.insert(effects_.call_remote(std::move(call)));
     return;

@@ -11,8 +11,8 @@ class server_health {
  public:
   explicit server_health(server_effects effects) : effects_{std::move(effects)} {}
 
-  /// Reads the check from the desired plan, which may be null. `start` has the ports that the host has chosen for the
-  /// last process. Returns true if the check has changed, which invalidates earlier results.
+  /// Reads the health check from the desired plan, which may be null. `start` has the ports that the node has chosen
+  /// for the last process. Returns true if the check has changed, which invalidates earlier results.
   bool configure(shared_plan plan, const start_facts& start);
   /// Resets the failure count once the process is stable, and begins a check if one is due.
   void advance(process_run& run);
@@ -23,7 +23,8 @@ class server_health {
   /// How long a process that has failed its check may take to stop.
   [[nodiscard]] duration stop_timeout_of_failed(const process_run& run) const;
 
-  /// Returns true if the process's exit counts as a failure. Otherwise it may reset the failure count.
+  /// Returns true if the process's exit counts as a failure: it crashed, or it exited unexpectedly, either too early or
+  /// without status 0. An exit with `must_stop` never counts. A clean exit may reset the failure count.
   [[nodiscard]] bool judge_end(const process_run& run, const process_ended& ended, bool must_stop);
   /// Records a failure of the process. `output_ticket` identifies the pending `read_error_output` call, or is 0.
   /// `is_disabled` says whether a failure has disabled the server.
@@ -36,8 +37,8 @@ class server_health {
   [[nodiscard]] std::optional<result<void>> failure_verdict() const;
   /// Whether an active process passes its check. Nullopt while that is undecided.
   [[nodiscard]] std::optional<result<void>> check_verdict(const process_run& run) const;
-  /// Whether the program may still be starting. A launcher may wait until its daemon serves, and so exit only after the
-  /// check has first passed.
+  /// Whether the program may still be starting: its configured check has not passed yet, or its grace period is not
+  /// over. Passing is not enough, because a launcher may exit only after its daemon has begun to serve.
   [[nodiscard]] bool may_still_start(const process_run& run) const noexcept {
     return check_ && !is_check_implied_ && (!run.checks.has_passed || run.uptime() < check_->grace);
   }
@@ -45,9 +46,9 @@ class server_health {
   void describe(const std::optional<process_run>& run, node_protocol::server_status& out) const;
 
  private:
-  /// Whether a failed check counts. A program without a configured check gets an implied check of its port. That check
-  /// counts only after a copy of the service has listened on this node, because the program may be a worker without a
-  /// port.
+  /// Whether a failed health check makes the server unhealthy. A program without a configured check gets an implied
+  /// check of its port. That check counts only after a copy of the service has listened on this node, because the
+  /// program may be a worker without a port.
   [[nodiscard]] bool has_binding_check() const noexcept {
     return check_ && (!is_check_implied_ || effects_.shared.listeners.contains(service_));
   }

@@ -5,8 +5,8 @@
 namespace muster::grid_node {
 namespace {
 
-/// How long a withdrawal outlasts its delay or restart. The margin covers the time until the replica's next command,
-/// and lets the withdrawal expire if that replica has died.
+/// How long a withdrawn server stays out of load balancing after the requested delay, or after its restart. The margin
+/// covers the time until the replica's next command, and lets the withdrawal expire if that replica has died.
 constexpr duration withdrawal_margin = std::chrono::seconds{10};
 
 }  // namespace

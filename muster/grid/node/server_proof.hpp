@@ -11,11 +11,12 @@ class server_proof {
  public:
   explicit server_proof(context& shared) : shared_{shared} {}
 
-  /// Withdraws the server, and answers the caller after `delay`. The withdrawal expires soon afterwards, unless the
-  /// process is stopped.
+  /// Takes the server out of load balancing, and answers the caller after `delay`. The withdrawal expires soon
+  /// afterwards, unless the process is stopped.
   void withdraw(const caller& requester, duration delay);
   void prove(const caller& requester);
-  /// Extends a withdrawal across a restart. Call it while a process stops or starts, and when it has stopped.
+  /// Keeps a withdrawn server out of load balancing during its restart. Call it while a process stops or starts, and
+  /// when it has stopped.
   void note_restart();
   void note_failure() noexcept { has_failed_ = true; }
   /// Answers the requests that are due. A `verdict` answers the pending `prove_server` requests, so pass one only if
@@ -26,7 +27,7 @@ class server_proof {
   [[nodiscard]] bool is_pending() const noexcept { return !proof_waiters_.empty(); }
   /// Whether the server has failed since the pending `prove_server` request arrived.
   [[nodiscard]] bool has_failed() const noexcept { return has_failed_; }
-  /// Whether the server was withdrawn at the last `advance`.
+  /// Whether the server was out of load balancing at the last `advance`.
   [[nodiscard]] bool is_withdrawn() const noexcept { return is_withdrawn_; }
 
  private:

@@ -6,8 +6,8 @@
 
 namespace muster::grid_node {
 
-/// Runs preflight checks (`node_protocol::check_start`). It maps the plan's user as a start would, and then asks the
-/// host to check the plan.
+/// Runs preflight checks (`node_protocol::check_start`). It maps the plan's user to a system account, as a start would,
+/// and then has `server_host` check the plan.
 class start_checks {
  public:
   explicit start_checks(context& shared) : shared_{shared} {}

@@ -8,7 +8,7 @@
 namespace muster::rollout {
 namespace {
 
-/// The state of the instance after the other operations have taken effect.
+/// The state that the instance will have once other operations have stopped the servers in `pending`.
 instance after_pending_stops(const instance& one, const pending_stops& pending) {
   const auto stop = pending.find(one.server);
   if (stop == pending.end()) return one;
@@ -23,8 +23,8 @@ std::optional<outage> find_outage(const protected_service& service, const disrup
   for (const auto& one : service.instances) {
     if (wanted.servers.contains(one.server) && (best == nullptr || one.state > best->state)) best = &one;
   }
-  // Decide whether the server needs protection. One that is still starting may be restarted, which may fix it. But it
-  // must not be removed, because then the service could not recover.
+  // Stopping a server that is not serving usually causes no outage. One that is still starting may be restarted, which
+  // may fix it. But it must not be removed, because then the service could not recover.
   if (best == nullptr || best->state < (is_restart ? availability::withdrawn : availability::idle)) return {};
 
   outage found{service.name, best->server};

@@ -25,13 +25,13 @@ struct instance {
   std::string reason{};  ///< why it is not available, such as "is disabled"
 };
 
-/// A deployed service or a replica group.
+/// A deployed service or a replica group, whose last available instance must not be stopped.
 struct protected_service {
   std::string name{};
   std::vector<instance> instances{};
 };
 
-/// Servers that an operation wants to withdraw and stop.
+/// Servers that an operation wants to take out of load balancing and then stop.
 struct disruption {
   enum class kind : std::uint8_t {
     restart,  ///< the servers stop one at a time, and each starts again before the next one stops
@@ -48,7 +48,7 @@ using pending_stops = std::map<std::string, disruption::kind>;
 /// A service that a disruption would leave without an available instance.
 struct outage {
   std::string service{};
-  std::string server{};                 ///< the server to be stopped on which the service depends
+  std::string server{};                 ///< the server whose stop would cause the outage
   std::vector<instance> unavailable{};  ///< the other instances, none of which can replace `server`
 
   /// Whether any of the `unavailable` instances is expected to recover without an operator.

@@ -13,17 +13,17 @@ enum class action : std::uint8_t {
   // The first five actions write a change to the database (see `stores_change`). They also fail if a node does not
   // apply that change.
   store_progress,   ///< gives the target descriptor to the servers updated so far, and the previous one to the rest
-  review_progress,  ///< like `store_progress`, but also waits until the nodes have carried out earlier steps
-  store_record,     ///< stores the rollout's record without changing any server
+  review_progress,  ///< stores the progress, and also waits until the nodes have applied earlier steps
+  store_record,     ///< stores the rollout's state without changing any server
   commit_target,    ///< makes the target the application's descriptor, which completes an update
   drop_target,      ///< discards the target descriptor once no server uses it, which ends the update
   ping_nodes,       ///< pings the nodes, so that dead ones no longer count as up
   check_target,     ///< fails if the node can tell that the server would not start with the target descriptor
-  check_previous,   ///< like `check_target`, for the previous descriptor
-  withdraw,         ///< takes the servers out of their groups, and waits for `time`
-  reinstate,        ///< puts withdrawn servers back in their groups, even before `time` has passed
+  check_previous,   ///< fails if the node can tell that the server would not start with the previous descriptor
+  withdraw,         ///< takes the servers out of load balancing, and waits for `time`
+  reinstate,        ///< puts withdrawn servers back into load balancing, even before `time` has passed
   restart,
-  prove,        ///< starts the server if necessary, and puts it back in its groups once it is healthy
+  prove,        ///< starts the server if necessary, and puts it back into load balancing once it is healthy
   observe,      ///< fails unless the server stays healthy for `time`
   read_output,  ///< always fails, with `message` followed by the last lines of the server's output
 };
@@ -33,14 +33,14 @@ enum class action : std::uint8_t {
          what == action::commit_target || what == action::drop_target;
 }
 
-/// The next action for the driver, which reports the outcome with `ticket`.
+/// An action that the rollout's state machine requests. Its caller performs it, and reports the outcome with `ticket`.
 struct effect {
   action what{};
   std::uint64_t ticket{0};
-  std::vector<std::string> subjects{};  ///< servers, or the nodes of `ping_nodes`
+  std::vector<std::string> subjects{};  ///< the servers to act on; for `ping_nodes`, the nodes
   duration time{};
   std::string message{};
-  std::shared_ptr<const record> progress{};  ///< set if the action stores a change
+  std::shared_ptr<const record> progress{};  ///< the rollout's state to store; null unless the action writes
 };
 
 /// The result that a waiting operator has requested of a rollout.

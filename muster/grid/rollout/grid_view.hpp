@@ -12,7 +12,8 @@ namespace muster::rollout {
 
 using record = catalog::rollout_record;
 
-/// A rollout goes back after its first failure, or when an operator undoes it. A restart has no steps to undo.
+/// Whether a rollout is advancing or rolling back. It turns back after its first failure, or when an operator undoes
+/// it. A rolling restart then simply ends, because it has nothing to undo.
 enum class direction : std::uint8_t { forward, back };
 
 /// How an update changes the set of servers. It is empty for a restart.
@@ -42,7 +43,8 @@ struct server_view {
   std::string check_failure{};
 };
 
-/// A rollout's read-only view of the grid. The answers come from memory, and do not change during a call of the core.
+/// A rollout's read-only view of the grid. The answers come from memory, and do not change during a call to the
+/// rollout's state machine.
 class grid_view {
  public:
   virtual ~grid_view() = default;
@@ -55,9 +57,9 @@ class grid_view {
   [[nodiscard]] virtual std::vector<outage> outages(const disruption& wanted, direction way) const = 0;
   /// Whether the server must be active with the descriptor that it has now.
   [[nodiscard]] virtual bool should_run(const record::step& step) const = 0;
-  /// Whether another rollout keeps this one from stopping a server of the application.
+  /// Whether this rollout must wait, because another one is updating the application or restarting one of its servers.
   [[nodiscard]] virtual bool is_busy(const std::string& application) const = 0;
-  /// Whether an earlier master may have taken steps that the record does not show.
+  /// Whether an earlier master may have replaced more servers than the stored `progress` shows.
   [[nodiscard]] virtual bool may_lack_steps(const record& progress) const = 0;
 };
 

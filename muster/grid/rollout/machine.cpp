@@ -46,7 +46,7 @@ void machine::handle_request(goal wanted, const std::string& user) {
   record_.is_undo_asked = true;
   if (direction_ == direction::back) return;
   turn_back(fmt::format("'{}' cancelled the rollout", user));
-  // Start the undo now, because these phases can take minutes.
+  // Start the undo now instead of waiting for the end of these phases, which can take minutes.
   if (phase_ == phase::proving || phase_ == phase::observing || phase_ == phase::awaiting_spare) advance();
 }
 
@@ -243,7 +243,7 @@ disruption machine::pending_disruption() const {
     return final_disruption(record_, changes_, grid_);
   }
   disruption out{disruption::kind::restart};
-  // An updated server already serves while it is being observed, but it may still fail and be rolled back.
+  // Count an updated server as unavailable during its observation period, because it may still fail and be rolled back.
   const bool is_unproven = phase_ == phase::observing && !record_.is_restart();
   if (is_server_out_of_service() || is_unproven) out.servers.insert(step_.server);
   if (!rolls_back_failure(record_)) return out;
@@ -273,7 +273,7 @@ void machine::decide_to_resume() {
                       found ? to_string(*found)
                             : "some nodes that the rollout needs are still down, or some servers are still starting"});
   }
-  // After a failover, the former master's node may be down, which must not fail the rollout.
+  // After a failover, skip nodes that are down instead of failing, because the former master's node may be one of them.
   const bool may_omit_nodes = record_.was_taken_over || skips_down_nodes(record_);
   if (direction_ == direction::forward) (void)leave_out_down_nodes(record_, may_omit_nodes, grid_);
   // Wait until the nodes have applied the stored steps. Otherwise `proving` could test the old process.
@@ -303,7 +303,7 @@ void machine::advance() {
                    {.what = action::read_output, .subjects = {step_.server}, .message = late->message});
   }
   const auto lost = goes_forward ? find_lost_spare(record_, changes_, grid_) : std::nullopt;
-  if (lost && *lost >= record_.switched) {  // the lost node's server is not updated yet, and its step would fail
+  if (lost && *lost >= record_.switched) {  // a needed node went down before its server was updated
     const auto& id = record_.steps[*lost].server;
     note_failure(*lost, fmt::format("node '{}' of server '{}' has gone down", grid_.server(id).target_node, id));
     return advance();
@@ -324,7 +324,8 @@ void machine::advance() {
 }
 
 void machine::begin_next_step() {
-  // Prefer a step without an obstacle. It may fix an unavailable server, so that the last available one can stop later.
+  // Prefer a step that causes no outage. It may fix an unavailable server, so that the last available one can stop
+  // later.
   const auto index = find_possible_step().value_or(next_step());
   if (index != next_step()) std::swap(record_.steps[index], record_.steps[next_step()]);
   open_step(next_step(), direction_);
@@ -356,7 +357,7 @@ void machine::check_server() {
 
 void machine::conclude_check(const result<void>& checked) {
   const bool is_forward = step_.way == direction::forward;
-  // A rollback does not wait for a node that is down.
+  // Handle a failed preflight check. A rollback ignores the failure if the server's node is down.
   if (!checked && (is_forward || grid_.node(grid_.server(step_.server).node) != node_state::down)) {
     cause_ = checked.error();
     const bool may_be_disk = cause_.code == errc::io_error || cause_.code == errc::outcome_unknown;
@@ -391,7 +392,8 @@ void machine::conclude_step(const result<void>& verdict) {
   note_failure(step_.index, verdict.error().message);
   // Ignore a failed rollback step if the node is down: the server gets the previous descriptor when that node returns.
   if (step_.way == direction::back && grid_.node(server.node) != node_state::down) {
-    // The previous descriptor fails too. Continuing would stop working servers, so that needs an explicit undo.
+    // The server also fails with the previous descriptor. Interrupt the rollback, because it would stop more working
+    // servers, unless an operator has asked for the undo.
     if (record_.switched != 0 && !record_.is_undo_asked) return interrupt(verdict.error());
     failure_on_way_back_ = verdict.error().message;
   }
@@ -495,7 +497,7 @@ void machine::interrupt(const error& cause) {
     turn_back(cause.message);
     return end_restart();
   }
-  if (record_.id.empty()) return abandon(cause);  // a replica is too old to store records
+  if (record_.id.empty()) return abandon(cause);  // the rollout is not stored, because a replica is too old
   cause_ = cause;
   record_.stage = catalog::rollout_stage::interrupted;
   request(phase::interrupting, {action::store_record});

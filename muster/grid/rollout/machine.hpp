@@ -58,7 +58,8 @@ class machine {
   /// `grid` must outlive this object.
   machine(record progress, scope changes, const grid_view& grid);
 
-  /// Call exactly one of these, once: `begin` for a new record from `plan`, or `resume` for a stored record.
+  /// Starts the state machine. Call exactly one of these, once: `begin` for a new record from `plan`, or `resume` for a
+  /// stored record.
   void begin();
   void resume();
 
@@ -66,8 +67,8 @@ class machine {
   void handle_request(goal wanted, const std::string& user);
   /// Handles the outcome of an effect. Ignores it if a later effect has superseded that effect.
   void handle_outcome(std::uint64_t ticket, const result<void>& outcome);
-  /// Call it if the effect's database write has failed, or its outcome is unknown. `stored` is the update's record as
-  /// it is in the database, or null.
+  /// Interrupts or abandons the rollout after a database write has failed, or has an unknown outcome. `stored` is the
+  /// update's record as it is in the database, or null.
   void handle_refusal(std::uint64_t ticket, const error& cause, const record* stored);
   /// Ends the rollout on this replica immediately, without writing to the database.
   void abandon(const error& cause);
@@ -130,16 +131,17 @@ class machine {
   void request(phase next, effect wanted);
   void await(phase next);
   [[nodiscard]] bool is_wait_over(instant now);
-  /// The transition out of the current phase.
+  /// Ends the current phase with `outcome`, and enters the next one.
   void conclude_phase(const result<void>& outcome);
   void note_wait_reason(const std::optional<obstacle>& found);
   void check_invariants() const;
 
   /// Whether the step's server is being checked, replaced or observed.
   [[nodiscard]] bool is_step_running() const noexcept;
-  /// Whether a step is running, and `record_.switched` already reflects it.
+  /// Whether a server is being replaced, and the count of replaced servers (`record_.switched`) is already updated for
+  /// it.
   [[nodiscard]] bool has_step_switched() const noexcept;
-  /// Whether the step's server is withdrawn, or is being replaced and has not passed yet.
+  /// Whether the current server is out of load balancing, or is being replaced and is not healthy yet.
   [[nodiscard]] bool is_server_out_of_service() const noexcept;
 
   void decide_to_resume();
@@ -161,18 +163,19 @@ class machine {
 
   void turn_back(const std::string& reason);
   void note_failure(std::size_t index, const std::string& message);
-  /// Finds a server that has failed after it passed its step.
+  /// Finds a server that was healthy after this rollout replaced it, but has since crashed or is failing its check.
   [[nodiscard]] std::optional<step_failure> find_late_failure() const;
   [[nodiscard]] bool has_next_step() const noexcept;
   [[nodiscard]] std::size_t next_step() const noexcept;
-  /// The obstacle to the next step, or to the commit if no step is left.
+  /// The service outage, if any, that the next step would cause. If no step is left, checks the final commit instead.
   [[nodiscard]] std::optional<obstacle> find_next_obstacle() const;
-  /// The first of the remaining steps that has no obstacle.
+  /// The first of the remaining steps that would not stop a service's last instance.
   [[nodiscard]] std::optional<std::size_t> find_possible_step() const;
   [[nodiscard]] bool must_wait_for_spare() const;
-  /// Whether the rollout has lost a server or a node on which it was relying.
+  /// Whether an already replaced server has failed, or a node that must keep a service available has gone down.
   [[nodiscard]] bool has_setback() const;
-  /// Whether the withdrawn servers may stop.
+  /// Whether the servers taken out of load balancing may stop: no rollback has begun meanwhile, no needed server or
+  /// node has failed, and no service would lose its last instance.
   [[nodiscard]] bool may_stop_withdrawn() const;
   /// Whether a rollback has begun while a forward step was in progress.
   [[nodiscard]] bool has_turned() const noexcept { return step_.way != direction_; }
@@ -199,7 +202,7 @@ class machine {
   bool has_operator_{false};
   std::size_t stored_step_count_{0};
   direction last_stored_direction_{direction_};
-  std::vector<std::string> withdrawn_;         ///< servers that may be out of their groups, and have not been stopped
+  std::vector<std::string> withdrawn_;         ///< servers that may be out of load balancing, and have not been stopped
   std::map<std::string, std::string> proven_;  ///< each server's `last_failure_id` when its step succeeded
   error cause_{};  ///< the error to report after the phase `awaiting_disk_report` or `interrupting`
   std::string failure_on_way_back_;

@@ -38,14 +38,14 @@ std::string find_unfit_node(const record& progress, const scope& changes, const 
   return {};
 }
 
-/// The outages that the operator has not accepted.
+/// Returns the outages that stopping the servers in `wanted` would cause, except those that `--allow-down` accepts.
 std::vector<obstacle> find_obstacles(const disruption& wanted, const record& progress, const scope& changes,
                                      const grid_view& grid) {
   if (wanted.servers.empty()) return {};
   const auto unfit_node = wanted.what == disruption::kind::removal ? find_unfit_node(progress, changes, grid) : "";
   if (progress.allows_down_nodes && unfit_node.empty()) return {};
   std::vector<obstacle> out;
-  // Servers that the update adds on drained nodes do not count, so a service's only server may still be restarted.
+  // Ignore the servers that the update adds on drained nodes, so that a service's only server may still be restarted.
   const auto is_added_but_disabled = [&](const instance& one) {
     return changes.added.contains(one.server) && grid.server(one.server).is_disabled;
   };

@@ -44,8 +44,8 @@ result<record> plan(record options, const std::vector<std::string>& servers, con
 }
 
 bool skips_down_nodes(const record& progress) {
-  // A rollout of kind `undo` always skips them. It reverses an update that a new master completed after a failover, so
-  // the former master's node is probably down.
+  // A rollout of kind `undo` always skips nodes that are down. It reverses an update that a new master completed after
+  // a failover, so the former master's node is probably down.
   return progress.allows_down_nodes || progress.kind == catalog::rollout_kind::undo;
 }
 

@@ -13,8 +13,8 @@ namespace muster::rollout {
 /// its `failure` is set.
 [[nodiscard]] direction stored_direction(const record& progress);
 
-/// Gives a new record a step for each server. Healthy servers come last, so that broken ones are replaced first. Fails
-/// like `leave_out_down_nodes`.
+/// Plans a new rollout, with one step for each server. Healthy servers come last, so that broken ones are replaced
+/// first. Fails with `conflict` if a server's node is down and may not be skipped.
 [[nodiscard]] result<record> plan(record options, const std::vector<std::string>& servers, const grid_view& grid);
 
 /// Whether the rollout goes on without the nodes that are down.

@@ -33,13 +33,13 @@ struct machine_record {
   friend bool operator==(const machine_record&, const machine_record&) = default;
 };
 
-/// The machines that a replica has met, by name. Sans-IO, and owned by one strand.
+/// A replica's records of the machines that have connected to it, by name. Sans-IO, and owned by one strand.
 class machine_book {
  public:
   /// At this limit, adding a machine evicts the least recently changed one.
   static constexpr std::size_t machines_max = 20'000;
 
-  /// `stored` is an earlier result of `encode`. Anything else gives an empty book.
+  /// Restores the records from `stored`, an earlier result of `encode`. Any other content gives no records.
   explicit machine_book(byte_view stored);
 
   /// Returns the machine's record, or a default record if the machine is unknown.

@@ -31,9 +31,9 @@ inline constexpr std::size_t revocations_max = 1000;
 /// so lists may be merged in any order.
 [[nodiscard]] std::vector<std::string> merge(revocations& list, const revocations& offered, std::int64_t now_ms);
 
-/// The content of the file `revocations`.
+/// Encodes the list for the file `revocations`.
 [[nodiscard]] bytes encode_revocations(const revocations& list);
-/// Malformed or missing content gives an empty list.
+/// Decodes the file `revocations`. Malformed or missing content gives an empty list.
 [[nodiscard]] revocations decode_revocations(byte_view content);
 
 }  // namespace muster::trust

@@ -14,8 +14,8 @@ namespace {
 
 using descriptor::descriptor_scope;
 
-/// The generated `==` compares instances of Slice classes by address, not by content. So entries that contain such
-/// instances are compared by their encoded bytes.
+/// Compares two entries by content. The generated `==` compares instances of Slice classes by address, not by content.
+/// So entries that contain such instances are compared by their encoded bytes.
 template <typename Entry>
 bool is_same_entry(const Entry& left, const Entry& right) {
   if constexpr (requires { descriptor::encode(left); }) {

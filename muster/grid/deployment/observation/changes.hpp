@@ -11,14 +11,15 @@ namespace muster::observation {
 [[nodiscard]] notification_list changes_of(const replica_hosts& before, const replica_hosts& after);
 [[nodiscard]] notification_list changes_of(const catalog::adapter_map& before, const catalog::adapter_map& after);
 
-/// Objects that an application deploys are left out: observers find them in the application's descriptor.
+/// Reports changed well-known objects. Those that an application deploys are left out: observers find them in the
+/// application's descriptor.
 [[nodiscard]] notification_list changes_of(const catalog::object_map& before, const catalog::object_map& after);
 
-/// Advances `serial` by one for each notification.
+/// Reports added, updated and removed applications. Advances `serial` by one for each notification.
 [[nodiscard]] notification_list changes_of(const catalog::application_map& before,
                                            const catalog::application_map& after, std::int32_t& serial);
 
-/// When a node connects or disconnects, there are no separate notifications for its servers.
+/// Reports changes of nodes and servers. When a node connects or disconnects, its servers are not reported separately.
 [[nodiscard]] notification_list changes_of(const deployment::grid_state& before, const deployment::grid_state& after);
 
 }  // namespace muster::observation

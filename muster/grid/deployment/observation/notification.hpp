@@ -15,7 +15,7 @@
 
 namespace muster::observation {
 
-/// In the order of the parameters of `AdminSession::setObservers`.
+/// What an observer can subscribe to, in the order of the parameters of `AdminSession::setObservers`.
 enum class topic : std::uint8_t { registries, nodes, applications, adapters, objects };
 
 inline constexpr std::size_t topic_count = 5;
@@ -98,7 +98,7 @@ struct server_adapter_changed {
   node_protocol::active_adapter adapter;  ///< the proxy is null if the adapter has become inactive
 };
 
-/// `before` is null for an addition, and `after` is null for a removal.
+/// Reports a changed record. `before` is null for an addition, and `after` is null for a removal.
 template <typename Record>
 struct record_changed {
   catalog::ref<Record> before;
@@ -107,8 +107,8 @@ struct record_changed {
 using adapter_changed = record_changed<catalog::adapter>;
 using object_changed = record_changed<catalog::object>;
 
-/// Like `record_changed`, but holds only the `ApplicationInfo`. Holding the catalog's whole record would also keep the
-/// application's expanded templates in memory.
+/// Reports a changed application. It holds only the `ApplicationInfo`. Holding the catalog's whole record would also
+/// keep the application's expanded templates in memory.
 struct application_changed {
   std::int32_t serial{0};  ///< `snapshot::application_serial` after this change
   std::shared_ptr<const IceGrid::ApplicationInfo> before;
@@ -120,7 +120,7 @@ struct application_changed {
 using notification = std::variant<initial_state, replica_up, replica_down, node_up, node_down, server_changed,
                                   server_adapter_changed, application_changed, adapter_changed, object_changed>;
 
-/// The observers of a topic share each notification.
+/// A sequence of notifications. They are shared pointers, because all observers of a topic get the same ones.
 using notification_list = std::vector<std::shared_ptr<const notification>>;
 
 }  // namespace muster::observation

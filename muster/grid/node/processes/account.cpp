@@ -20,7 +20,7 @@
 namespace muster::os {
 namespace {
 
-/// `look_up` is getpwnam_r(3) or getpwuid_r(3).
+/// Looks up an account by name or by user id. `look_up` is getpwnam_r(3) or getpwuid_r(3).
 template <typename Key>
 result<account> look_up_account(int (*look_up)(Key, passwd*, char*, std::size_t, passwd**), Key name) {
   constexpr std::size_t entry_bytes_max = 1U << 20U;

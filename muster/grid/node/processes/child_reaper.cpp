@@ -48,7 +48,8 @@ result<int> child_reaper::start() {
   if (child_event() < 0 || ::sigaction(SIGCHLD, &action, nullptr) != 0) {
     return fail(errc::unavailable, "cannot watch processes: {}", system_message(errno));
   }
-  // If this fails, process 1 gets the orphans, and only their exit statuses are lost.
+  // Become the parent of orphaned descendants. A failure is ignored: process 1 then gets them, and only their exit
+  // statuses are lost.
   ::prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
   // Trigger a first reap, because children started before this process called exec may already have exited.
   ::eventfd_write(child_event(), 1);

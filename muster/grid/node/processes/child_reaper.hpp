@@ -15,7 +15,7 @@ namespace muster::os {
 
 struct process_exit {
   bool has_failed{};
-  std::string cause;  ///< "exit code 3", "signal SIGSEGV"
+  std::string cause;  ///< how the process exited, such as "exit code 3" or "signal SIGSEGV"
   bool has_exited_with_0{};
   std::optional<int> exit_code{};  ///< nullopt if a signal killed the process
 };

@@ -13,7 +13,7 @@
 namespace muster::os {
 namespace {
 
-/// Sets `errno` if it fails.
+/// Writes all of `content`. Returns false and sets `errno` if it fails.
 bool write_fully(int fd, std::string_view content) {
   while (!content.empty()) {
     const ssize_t written = ::write(fd, content.data(), content.size());

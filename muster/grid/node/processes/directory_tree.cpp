@@ -23,11 +23,12 @@ result<void> remove_entry(const directory& parent, const std::string& name, cons
   if (::unlinkat(parent.fd(), name.c_str(), 0) == 0 || errno == ENOENT) return {};
   if (errno != EISDIR) return parent.failure("delete", name);
   if (::unlinkat(parent.fd(), name.c_str(), AT_REMOVEDIR) == 0) return {};
-  // Stop at any error but "not empty". A mount point gives EBUSY, so this check also protects its content.
+  // Stop at any error but "not empty". This also keeps the deletion out of mounted file systems, because a mount point
+  // gives EBUSY.
   if (errno != ENOTEMPTY && errno != EEXIST) return parent.failure("delete", name);
 
-  // The server that used this directory may have made it read-only. If that cannot be changed, a later step
-  // reports the failure.
+  // Make the directory writable, because its server may have made it read-only. If this fails, a later step reports the
+  // error.
   if (::geteuid() != 0) {
     std::ignore = ::fchmodat(parent.fd(), name.c_str(), directory::private_mode, AT_SYMLINK_NOFOLLOW);
   }
@@ -52,7 +53,7 @@ result<void> chown_recursively(const directory& folder, uid_t old_owner, const a
     if (!entry && errno == ENOENT) continue;
     struct stat status {};
     if (!entry || ::fstat(entry.get(), &status) != 0) return folder.failure("open", name);
-    // A hard link may lead to another user's file outside the directory. Such a file keeps its owner.
+    // Do not change the owner of another user's hard-linked file, because it may also exist outside this directory.
     const bool is_foreign = status.st_nlink > 1 && status.st_uid != old_owner;
     if (S_ISDIR(status.st_mode)) {
       const auto child = folder.open_child(name);

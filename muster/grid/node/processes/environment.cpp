@@ -9,10 +9,10 @@
 namespace muster::os {
 namespace {
 
-/// This variable holds the name that was passed to `set_private_variable`.
+/// The environment variable that names the one variable that child processes must not inherit.
 constexpr const char* private_name_variable = "MUSTER_PRIVATE_VARIABLE";
 
-/// `$NAME` or `${NAME}`.
+/// A reference to an environment variable within a value: `$NAME` or `${NAME}`.
 struct variable_reference {
   std::string_view name;  ///< as in IceGrid, it may be empty
   std::size_t length{};   ///< including `$` and braces; 0 if there is no reference

@@ -28,7 +28,8 @@ class environment {
 
   /// A copy without the variables that supply access tokens, such as MUSTER_TOKEN.
   [[nodiscard]] environment without_tokens() const;
-  /// Like `without_tokens`, and also without the path of the credentials that systemd has given to this process.
+  /// A copy without the variables that supply access tokens, and without the path of this process's systemd
+  /// credentials.
   [[nodiscard]] environment without_secrets() const;
   /// A copy without the variables that describe this process's user and its session, such as HOME and XDG_RUNTIME_DIR.
   [[nodiscard]] environment without_user() const;

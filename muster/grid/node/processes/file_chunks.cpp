@@ -180,7 +180,7 @@ result<file_chunk> read_chunk(const std::filesystem::path& path, const node_prot
 
   if (const auto rotated = find_rotated(path, from.file)) {
     auto rest = rotated->read_from(from, bytes_max);
-    // Until the new file has content, the process that logs may still append to the rotated file.
+    // Stay with the rotated file until the new file has content, because the writer may still append to the old one.
     if (!rest || !file || file->is_empty()) return rest;
     rest->is_at_end = false;
     if (!rest->text.empty()) return rest;

@@ -102,7 +102,8 @@ void file_reader::read_server_file(const descriptor::server_plan& plan, bool all
                                    const node_protocol::inspection_done& done) {
   const auto file = file_of_server(plan, request);
   if (!file) return done(fail(file.error()));
-  // Only the output of non-Ice programs includes the rotated file, because IceGrid's clients expect a single file.
+  // Search the rotated file for the last lines only for a non-Ice program's output, because IceGrid's clients expect a
+  // single file.
   const bool is_own_output = request.kind != file_kind::log || request.log == node_protocol::journal_log;
   const auto scope = is_own_output && is_without_ice(plan) ? last_lines_in::both_files : last_lines_in::file;
   const auto read = [request, scope](const std::filesystem::path& path) { return read_chunk(path, request, scope); };
@@ -116,7 +117,8 @@ void file_reader::read_left_file(const descriptor::server_plan& plan, bool allow
   const auto read_as_owner = [allows_root, path = *file, request] {
     const auto read = [&](const auto& same) { return read_chunk(same, request, last_lines_in::both_files); };
     auto owner = owner_of_file(path);
-    // Fall back to the default user if the owner is not allowed. In a rootless container, that user is root.
+    // Read as the default user if servers may not run as the file's owner. In a rootless container, the default is
+    // root.
     if (!account_for(owner, allows_root)) owner.clear();
     return as_user_of({.user = owner}, allows_root, path, read)();
   };
@@ -145,7 +147,7 @@ void file_reader::post(const std::filesystem::path& path, chunk_source read,
              "{} file reads are already waiting, which is the limit; try again later, and check for a hanging disk",
              waiting_reads_max));
   }
-  // The reads in one lane may occupy only a few threads. Each directory gets its own lane, so that a directory on a
+  // Give each directory its own *lane* (a group of jobs that may occupy only a few threads), so that a directory on a
   // hanging file system cannot block all threads.
   jobs_.post(/*queue=*/path, /*lane=*/path.parent_path(), [this, read = std::move(read), done] {
     auto chunk = read();

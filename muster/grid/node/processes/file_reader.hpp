@@ -27,11 +27,11 @@ class file_reader {
   /// IceGrid.Node.AllowRunningServersAsRoot.
   void read_server_file(const descriptor::server_plan& plan, bool allows_root, const node_protocol::file_read& request,
                         const node_protocol::inspection_done& done);
-  /// Like `read_server_file`, for the output that a removed server has left. Reads as the file's owner.
+  /// Reads an output file that a removed server has left behind, with the rights of the file's owner.
   void read_left_file(const descriptor::server_plan& plan, bool allows_root, const node_protocol::file_read& request,
                       const node_protocol::inspection_done& done);
-  /// Reads the last lines of the server's journal, or of its standard error if it has no journal. Reads as the server's
-  /// user, like `read_server_file`.
+  /// Reads the last lines of the server's combined output (`output_journal`), or else of its standard error. Reads as
+  /// the server's user, like `read_server_file`.
   void read_error_output(const descriptor::server_plan& plan, bool allows_root, std::uint64_t not_before,
                          const node_protocol::inspection_done& done);
   /// Waits for the reads in progress. Reads that are requested later get no answer.

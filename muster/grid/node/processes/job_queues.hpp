@@ -39,11 +39,11 @@ class job_queues {
     std::string lane;
     task work;
   };
-  /// A job stays at the front of its queue while it runs.
+  /// The jobs of each queue, by the queue's name. A job stays at the front of its queue while it runs.
   using queue_map = std::map<std::string, std::list<job>>;
   struct lane_state {
     std::size_t admitted{0};  ///< jobs that are runnable or running
-    /// The queues whose first job waits for room in this lane.
+    /// The queues whose first job must wait because this lane has reached its limit of concurrent jobs.
     std::list<queue_map::iterator> waiting;
   };
 

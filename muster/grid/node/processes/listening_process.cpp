@@ -112,7 +112,8 @@ std::vector<pid_t> relatives_of(pid_t server) {
   const auto processes = list_processes();
   for (std::size_t known = 0; std::exchange(known, found.size()) != found.size();) {
     for (const auto& one : processes) {
-      // Do not trust the mark of a root process: any user can set a mark, and then run a setuid program.
+      // Do not trust the inherited server mark (process_mark.hpp) of a root process: any user can set a mark, and then
+      // run a setuid program.
       const bool is_marked = mark != 0 && one.mark == mark && user.value_or(0) != 0 && user_of(one.pid) == user;
       if (is_marked || found.contains(one.parent)) found.insert(one.pid);
     }

@@ -26,9 +26,9 @@ struct local_connection {
   std::uint16_t called_port{0};
 };
 
-/// Whether the client's socket belongs to the process `server`, to a descendant, or to a process with the same mark
-/// (see process_mark.hpp) and the same user. The mark alone is not enough, because any user can set it. If a process's
-/// open files cannot be read, all sockets of its user count as its own.
+/// Whether the client's socket belongs to the process `server`, to a descendant, or to a process with the same server
+/// mark (an inherited tag; see process_mark.hpp) and the same user. The mark alone is not enough, because any user can
+/// set it. If a process's open files cannot be read, all sockets of its user count as its own.
 [[nodiscard]] bool belongs_to_server(const local_connection& connection, pid_t server);
 
 }  // namespace muster::os

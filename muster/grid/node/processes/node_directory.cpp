@@ -24,7 +24,8 @@ result<file_descriptor> lock_for_node(const directory& state_dir) {
                 state_dir.read("lock", /*bytes_max=*/16).value_or("unknown"));
   }
   const std::string pid = std::to_string(::getpid());
-  // The pid is only for the message above, so the node starts even if the disk has no room for it.
+  // Write our pid to the lock file. A full disk is not an error here, because only the error message above uses the
+  // pid.
   if (::ftruncate(lock.get(), 0) != 0 ||
       (::write(lock.get(), pid.data(), pid.size()) < 0 && errno != ENOSPC && errno != EDQUOT)) {
     return state_dir.failure("write", "lock");
@@ -61,8 +62,8 @@ result<void> check_no_icegridnode(const directory& servers) {
   return {};
 }
 
-/// Reads a state file. A file in the old format without an envelope is rewritten with one now, because the next regular
-/// write may be years away. If the rewrite fails, the next start tries again.
+/// Reads a state file. A file in the old format (without header and checksum) is rewritten in the new format now,
+/// because the next regular write may be years away. If the rewrite fails, the next start tries again.
 template <typename Decode>
 result<bytes> read_and_seal(const std::filesystem::path& file, Decode decode) {
   auto found = read_file(file, state_file_bytes_max);
@@ -116,7 +117,7 @@ result<void> node_directory::store_enabled(const std::string& server, bool is_en
 result<void> node_directory::check_writing() const {
   const file_descriptor file{::openat(servers.fd(), ".", O_TMPFILE | O_WRONLY | O_CLOEXEC, S_IRUSR | S_IWUSR)};
   if (file && ::write(file.get(), "\n", 1) == 1 && ::fdatasync(file.get()) == 0) return {};
-  if (errno == EOPNOTSUPP) return {};  // the file system does not support O_TMPFILE
+  if (errno == EOPNOTSUPP) return {};  // skip the test if the file system does not support O_TMPFILE
   return servers.failure("write in", "");
 }
 

@@ -104,7 +104,8 @@ class copier_loop {
   void run() {
     while (watched_.size() > 1 || watched_.front().fd >= 0) {
       reopen_if_due();
-      // poll(2) checks the socket first. So when it reports a request, it also reports all output written before that.
+      // The node's socket comes first in `watched_`. So when poll(2) reports a flush request, it also reports all
+      // output that was written before the request.
       if (::poll(watched_.data(), watched_.size(), reopen_interval.count()) <= 0) continue;
       // Copy in the order in which the pipes were added, so stdout precedes stderr. An error message is more likely to
       // be the last thing that a program wrote.
@@ -118,7 +119,7 @@ class copier_loop {
  private:
   struct target {
     file_descriptor file;
-    std::shared_ptr<output_journal> journal;  ///< may be null
+    std::shared_ptr<output_journal> journal;  ///< the combined log of stdout and stderr; may be null
     std::string_view stream;
     std::filesystem::path path;  ///< the path of `file`
 
@@ -204,11 +205,12 @@ file_descriptor output_copier::pipe_to(file_descriptor file, const journal_reque
   if (!file || program_.empty()) return file;
   const std::lock_guard lock{mutex_};
   auto pipe = socket_ ? hand_over_pipe(socket_.get(), file, journal) : file_descriptor{};
-  // A copier that has not answered may still read the first pipe, so the new copier gets a new pipe.
+  // If no copier process runs or answers, start one. Use a new pipe, because the old copier may still read the first.
   if (!pipe && start()) pipe = hand_over_pipe(socket_.get(), file, journal);
   if (pipe) return pipe;
   socket_ = {};
-  // Without a copier the journal is not written. Delete it, or readers would mistake it for the complete output.
+  // Without a copier process, the combined log (the journal) is not written. Delete it, or readers would mistake it for
+  // the complete output.
   if (!journal.path.empty()) ::unlink(journal.path.c_str());
   return file;
 }

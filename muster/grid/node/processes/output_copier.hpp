@@ -13,7 +13,7 @@ namespace muster::os {
 /// The name under which a node starts its own program to run `copy_output`.
 inline constexpr std::string_view output_copier_name = "output-copier";
 
-/// Asks the copier to also write a stream to an `output_journal`.
+/// Asks the `output_copier` to also write a stream to the program's combined log of stdout and stderr (its journal).
 struct journal_request {
   std::string path{};  ///< empty if no journal is wanted
   std::uint64_t bytes_max{0};
@@ -30,8 +30,8 @@ class output_copier {
   /// `program` is the copier's executable. It must call `copy_output` when its argv[0] is `output_copier_name`.
   explicit output_copier(std::string program) : program_{std::move(program)} {}
 
-  /// Returns the writing end of a pipe whose content goes to `file`, and to the journal. Returns `file` itself if no
-  /// copier can be started.
+  /// Returns the writing end of a pipe whose content goes to `file`, and to the combined log that `journal` names.
+  /// Returns `file` itself if the helper process cannot be started.
   [[nodiscard]] file_descriptor pipe_to(file_descriptor file, const journal_request& journal);
   /// Waits until everything that was written to the pipes before this call has reached the files.
   void flush();

@@ -17,7 +17,8 @@
 namespace muster::os {
 namespace {
 
-/// Limits the size of one write. The input may hold many short lines, and the file is rotated only between writes.
+/// Limits the size of one write, so that a burst of short lines cannot grow the file far beyond its limit. The file is
+/// rotated only between writes.
 constexpr std::size_t journal_write_bytes = 65536;
 
 /// The length of the incomplete UTF-8 character at the end of the text, or 0.

@@ -20,7 +20,7 @@ namespace muster::os {
 /// This object is the file's only writer. So it can rotate the file by renaming it to `<name>.1`, which loses no line.
 class output_journal {
  public:
-  /// The file gets the owner and the mode of `model`. `bytes_max` may be 0, for no limit.
+  /// Writes to the file `path`, which gets the owner and the mode of `model`. `bytes_max` may be 0, for no limit.
   output_journal(std::filesystem::path path, std::uint64_t bytes_max, const struct stat& model);
 
   /// Appends the text, or drops it if the write fails. `stream` is `stdout` or `stderr`.
@@ -49,8 +49,8 @@ class output_journal {
   std::optional<std::string> open_line_of_;
 };
 
-/// Returns the path of the server's journal, which is next to its file `<server>.out`. Empty if the plan names no such
-/// file, or if the server uses Ice.
+/// Returns the path of the server's combined log of stdout and stderr, which is next to its file `<server>.out`. Empty
+/// if the plan names no such file, or if the server uses Ice.
 [[nodiscard]] std::filesystem::path journal_path_of(const descriptor::server_plan& plan);
 
 }  // namespace muster::os

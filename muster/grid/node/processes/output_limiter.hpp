@@ -16,7 +16,8 @@ namespace muster::os {
 /// running. The limiter has its own thread, because a disk may hang.
 class output_limiter {
  public:
-  /// `servers` has a directory for each server, and outlives this object. `on_loss` is called when a copy fails.
+  /// `servers` has a directory for each server, and outlives this object. `on_loss` is called if an oversized file
+  /// cannot be copied before it is truncated.
   output_limiter(std::string output_directory, const directory& servers, std::uint64_t bytes_max,
                  std::function<void(const error&)> on_loss);
 
@@ -40,7 +41,7 @@ class output_limiter {
   const directory& servers_;
   const std::uint64_t bytes_max_;
   const std::function<void(const error&)> on_loss_;
-  std::map<std::string, held_file> held_;  ///< by file name; used only on the strand
+  std::map<std::string, held_file> held_;  ///< the open output files, by name; only for the limiter's thread
   strand strand_{{.name = "output"}};
 };
 

@@ -16,7 +16,7 @@ namespace muster::os {
 result<process> process::open(pid_t pid) {
   file_descriptor opened{static_cast<int>(::syscall(SYS_pidfd_open, pid, 0))};
   if (opened) return process{pid, std::move(opened)};
-  // EINVAL and ENOENT mean that the pid has been reused as the id of a thread.
+  // Also treat EINVAL and ENOENT as "exited": they mean that the pid has been reused as the id of a thread.
   const bool has_exited = errno == ESRCH || errno == EINVAL || errno == ENOENT;
   return fail(has_exited ? errc::not_found : errc::unavailable, "cannot watch the process {} with pidfd_open: {}", pid,
               system_message(errno));

@@ -12,7 +12,7 @@ namespace muster::os {
 /// The destructor leaves the process running.
 class process {
  public:
-  /// Fails with `not_found` if no process has the pid.
+  /// Opens a handle to a process. Fails with `not_found` if no process has the pid.
   [[nodiscard]] static result<process> open(pid_t pid);
   /// Like `open(pid_t)`, but also fails with `not_found` if another process has reused the pid.
   [[nodiscard]] static result<process> open(const process_id& id);

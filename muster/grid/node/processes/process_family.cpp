@@ -21,8 +21,8 @@ bool looks_like_ice_server(const listed_process& member) {
          });
 }
 
-/// Recognizes a server that `su` or `sudo` has left in the background. It has lost its mark, and has become a child of
-/// the node.
+/// Recognizes a server that `su` or `sudo` has left in the background. It has lost the inherited mark that ties it to
+/// its server, and has become a child of the node.
 bool is_unmarked_orphan(const listed_process& listed, const std::string& configuration) {
   if (listed.mark != 0 || configuration.empty() || listed.parent != ::getpid()) return false;
   return std::ranges::any_of(command_line_of(listed.pid), [&](const std::string& argument) {
@@ -52,7 +52,7 @@ process_family::member_list process_family::members_in(const std::vector<listed_
   const pid_t node = ::getpid();
   member_list members;
   std::set<pid_t> pids;
-  for (const auto& listed : processes) {  // a parent comes before its children
+  for (const auto& listed : processes) {  // one pass is enough, because parents come before their children
     const bool is_member = (server_.mark != 0 && listed.mark == server_.mark) || listed.pid == watched_pid ||
                            listed.group == group || known_.contains(listed.id()) || pids.contains(listed.parent) ||
                            (server_.mark != 0 && is_unmarked_orphan(listed, server_.configuration));
@@ -79,8 +79,8 @@ bool process_family::watch(const listed_process& member, role new_role) {
 }
 
 bool process_family::watch_oldest(member_list members, role new_role) {
-  // Retry with a new listing, because members that exit meanwhile may leave new children. Limit the attempts, because
-  // they all fail if the node is out of file descriptors.
+  // Retry with a new scan of /proc, because processes that exit meanwhile may leave new children. Limit the attempts,
+  // because they all fail if the node is out of file descriptors.
   constexpr int attempts_max = 100;
   for (int attempt = 0; attempt < attempts_max && !members.empty(); ++attempt) {
     if (std::ranges::any_of(members, [&](const auto& member) { return watch(member, new_role); })) return true;
@@ -122,7 +122,8 @@ void process_family::note_registration(const grid_node::note_registration& regis
 
 process_family::progress process_family::handle_end(const std::vector<listed_process>& processes) {
   auto members = members_in(processes);
-  if (!members.empty()) members = members_in(list_processes());  // `processes` may be out of date
+  // Scan /proc again if some processes remain, because `processes` may be out of date.
+  if (!members.empty()) members = members_in(list_processes());
   const auto own_exit = reaper_.take_exit(*watched_claim_);
   const role old_role = role_;
   if (old_role != role::leftover) exit_ = own_exit;

@@ -14,13 +14,13 @@
 namespace muster::os {
 
 /// Tracks all processes that belong to one run of a server; grid/node/host.hpp has the rules. The members are the
-/// processes with the server's mark (process_mark.hpp), their descendants, and the process group of the node's child.
-/// The family watches one member at a time. Only one thread may use it at a time.
+/// processes with the server's mark (an inherited tag; see process_mark.hpp), their descendants, and the process group
+/// of the node's child. The family watches one member at a time. Only one thread may use it at a time.
 class process_family {
  public:
   struct description {
     std::uint64_t mark{};
-    std::string failure_hint{};  ///< appended to the cause if the server fails
+    std::string failure_hint{};  ///< appended to the error message if the server fails
     std::int32_t deactivation_timeout_s{};
     std::string configuration{};  ///< the path of the server's configuration file
   };
@@ -49,12 +49,12 @@ class process_family {
   [[nodiscard]] process_exit exit_status() const;
 
  private:
-  /// The role of `watched_` in the server.
+  /// How the watched process relates to the server. A `leftover` has outlived the server's main process.
   enum class role : std::uint8_t { child, descendant, registered, leftover };
   using member_list = std::vector<listed_process>;  ///< the oldest first
 
   [[nodiscard]] member_list members_in(const std::vector<listed_process>& processes);
-  /// Watches the member that has registered. Returns false if there is none.
+  /// Starts watching the process that sent the server's registration. Returns false if it is not in `members`.
   [[nodiscard]] bool watch_registrant(const member_list& members);
   [[nodiscard]] bool watch(const listed_process& member, role new_role);
   [[nodiscard]] bool watch_oldest(member_list members, role new_role);
@@ -69,11 +69,11 @@ class process_family {
   std::optional<process_exit> exit_;
 
   std::set<std::uint16_t> ports_;  ///< the ports of the registered proxies
-  /// The members at the last listing. They are remembered because `su` and `sudo` remove the mark that identifies a
-  /// member.
+  /// The server's processes at the last scan of /proc. They are remembered because `su` and `sudo` remove the inherited
+  /// mark that ties a process to its server.
   std::set<process_id> known_;
-  std::set<process_id> scripts_;  ///< the ancestors of the registered process, when it registered
-  std::set<process_id> helpers_;  ///< the members other than `scripts_` at the time of the registration
+  std::set<process_id> scripts_;  ///< the start scripts: the main process's ancestors at the time of its registration
+  std::set<process_id> helpers_;  ///< the server's processes at its registration, except the start scripts
   std::set<process_id> asked_to_end_;
   bool was_told_to_end_{false};
   bool was_killed_{false};

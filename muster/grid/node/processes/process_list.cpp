@@ -43,7 +43,8 @@ std::optional<listed_process> parse_process(const std::string& stat_line) {
   fields >> skipped >> skipped;
   if (!(fields >> listed.thread_count >> skipped >> listed.start_ticks)) return std::nullopt;
   fields >> skipped >> listed.resident_pages;
-  // A process whose first thread has ended looks like a zombie while its other threads run.
+  // Also check the thread count, because a process whose first thread has exited looks like a zombie while its other
+  // threads run.
   listed.has_ended = (state == 'Z' || state == 'X') && listed.thread_count <= 1;
   return listed;
 }

@@ -13,7 +13,7 @@ std::uint64_t mark_for(const directory& servers, const std::string& server) {
   struct stat status {};
   if (::getrlimit(RLIMIT_LOCKS, &locks) != 0 || locks.rlim_max != RLIM_INFINITY) return 0;
   if (::fstat(servers.fd(), &status) != 0) return 0;
-  // The inode tells apart two containers that use the same path. The hash is FNV-1a.
+  // Hash the server's path with FNV-1a. Include the inode, to distinguish two containers that use the same path.
   std::uint64_t hash = 0xcbf29ce484222325U;
   for (const char byte : fmt::format("{} {} {}", status.st_dev, status.st_ino, servers.path_of(server))) {
     hash = (hash ^ static_cast<unsigned char>(byte)) * 0x100000001b3U;

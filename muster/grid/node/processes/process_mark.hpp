@@ -12,11 +12,12 @@
 /// clears its environment. See docs/internals/adr/0018-a-mark-ties-processes-to-their-server.md.
 namespace muster::os {
 
-/// Computes the mark of a server in the node's directory `servers`. The algorithm must never change, because a
-/// restarted node has to get the same value. Returns 0 (no mark) if this process's hard RLIMIT_LOCKS is not unlimited.
+/// Computes the number that tags all processes of a server. `servers` is the node's directory of servers. The algorithm
+/// must never change, because a restarted node has to get the same value. Returns 0 (no mark) if this process's hard
+/// RLIMIT_LOCKS is not unlimited.
 [[nodiscard]] std::uint64_t mark_for(const directory& servers, const std::string& server);
 
-/// Returns 0 if the process has no mark.
+/// Returns the number that ties the process to its server, or 0 if it has none.
 [[nodiscard]] std::uint64_t mark_of(pid_t pid);
 
 }  // namespace muster::os

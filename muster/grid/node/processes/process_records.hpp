@@ -22,11 +22,11 @@ class process_records {
  public:
   explicit process_records(const directory& record_dir);
 
-  /// Writes the server's record. Ignores failures, such as a full disk, because the processes can still be found by
-  /// their mark (process_mark.hpp).
+  /// Records on disk which process is the server's. Ignores failures, such as a full disk, because the processes can
+  /// still be found by the server mark that they inherit (process_mark.hpp).
   void write(const std::string& server, pid_t pid, std::int32_t deactivation_timeout_s) const;
   void remove(const std::string& server) const;
-  /// Returns nothing if the record is missing or incomplete, or from before the machine restarted.
+  /// Reads the record of the server's process. Returns nothing if it is missing, incomplete, or from before a reboot.
   [[nodiscard]] result<std::optional<process_record>> read(const std::string& server) const;
 
  private:

@@ -34,7 +34,7 @@ class process_table {
   [[nodiscard]] child_reaper& reaper() { return reaper_; }
   /// Adds a server's processes and starts watching them. The server must not be in the table yet.
   [[nodiscard]] result<void> add(const std::string& server, process_family family);
-  /// Returns null if the server has no process. The pointer is valid until `remove`.
+  /// Returns the server's processes, or null if it has none. The pointer is valid until `remove`.
   [[nodiscard]] process_family* find(const std::string& server);
   /// Starts waiting for the exit of the server's `process_family::watched` process. Call it whenever that process
   /// changes.

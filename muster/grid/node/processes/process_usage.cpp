@@ -27,8 +27,8 @@ std::map<std::string, process_group> processes_by_server(const node_protocol::us
   std::map<pid_t, process_group*> by_pid;
   for (const auto& [id, usage] : wanted.servers) by_mark[mark_for(servers, id)] = by_pid[usage.pid] = &out[id];
   by_mark.erase(0);
-  // A process without a server's mark belongs to the server of its parent. One pass is enough, because parents are
-  // listed first.
+  // A process that is not tagged with a server (process_mark.hpp) belongs to the server of its parent. One pass is
+  // enough, because parents are listed first.
   for (const auto& listed : list_processes()) {
     auto*& group = by_pid[listed.pid];
     if (group == nullptr) group = by_mark.contains(listed.mark) ? by_mark[listed.mark] : by_pid[listed.parent];
@@ -60,7 +60,7 @@ void cpu_counter::update(const std::vector<listed_process>& processes) {
     inherited += growth(before.children_ticks, now.children_ticks);
     processes_.emplace(now.id(), now);
   }
-  // The time of the exited processes is counted already, so their parents must not add it again.
+  // Subtract the CPU time of exited processes from what their parents have gained, because it is counted already.
   for (const auto& [id, exited] : earlier) inherited = growth(exited.processor_ticks, inherited);
   ticks_ = is_first ? std::max(ticks_, own + inherited) : ticks_ + own + inherited;
 }

@@ -35,7 +35,7 @@ bool read_script_output(int pipe, std::string& output, std::size_t bytes_max) {
 /// start their own group.
 void kill_descendants(pid_t ancestor) {
   std::set<pid_t> family{ancestor};
-  for (const auto& listed : list_processes()) {  // a parent comes before its children
+  for (const auto& listed : list_processes()) {  // one pass is enough, because parents come before their children
     if (!family.contains(listed.parent)) continue;
     family.insert(listed.pid);
     if (const auto opened = process::open(listed.id())) std::ignore = opened->signal(SIGKILL);

@@ -23,14 +23,14 @@ struct process_tools {
 
 struct script_request {
   std::vector<std::string> command{};  ///< the program and its arguments; not empty
-  std::string user{};                  ///< as in a server's descriptor
+  std::string user{};                  ///< the account to run as; it works like `user` in a server's descriptor
   duration timeout{};
   std::size_t output_bytes_max{0};
 };
 
 struct script_result {
   std::optional<int> exit_code{};  ///< nullopt after a signal or a timeout
-  std::string cause{};             ///< "exit code 3", "no result within 30s"
+  std::string cause{};             ///< how it ended, such as "exit code 3" or "no result within 30s"
   std::string output{};            ///< the tail of standard output and standard error, combined
 };
 

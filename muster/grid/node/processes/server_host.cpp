@@ -28,8 +28,8 @@
 namespace muster::os {
 namespace {
 
-/// In `job_queues`, a *lane* is a group of jobs that share a limited number of threads. `lane_of` chooses the lane of
-/// each action. The jobs of the process lane read only /proc.
+/// The *lane* for jobs that read only /proc. A lane is a group of jobs that share a limited number of threads (see
+/// `job_queues`).
 constexpr const char* process_lane = "processes";
 
 std::string lane_of(const grid_node::install_server& action) { return "install as " + action.plan->user; }

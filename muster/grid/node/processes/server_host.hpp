@@ -20,26 +20,27 @@ namespace muster::os {
 class server_host {
  public:
   struct options {
-    std::filesystem::path data_directory{};      ///< IceGrid.Node.Data; made if its parent exists
-    std::filesystem::path output_directory{};    ///< IceGrid.Node.Output; optional; made if its parent exists
-    bool allows_root{false};                     ///< IceGrid.Node.AllowRunningServersAsRoot
-    std::uint64_t output_bytes_max{0};           ///< for each file in `output_directory`; 0: no limit
-    std::string copier_program{};                ///< the executable for `output_copier`; empty disables the copier
-    std::filesystem::path environment_folder{};  ///< see `read_environment_file`
-    std::chrono::seconds output_kept_time{};     ///< how long to keep the output of removed servers; 0: forever
-    std::string agent_url{};                     ///< the default value of MUSTER_ADDR for servers
+    std::filesystem::path data_directory{};    ///< IceGrid.Node.Data; made if its parent exists
+    std::filesystem::path output_directory{};  ///< IceGrid.Node.Output; optional; made if its parent exists
+    bool allows_root{false};                   ///< IceGrid.Node.AllowRunningServersAsRoot
+    std::uint64_t output_bytes_max{0};         ///< the size limit of each file in `output_directory`; 0: no limit
+    std::string copier_program{};              ///< the executable for `output_copier`; empty disables the copier
+    /// The directory whose environment files the node may read with its own rights, instead of the server's.
+    std::filesystem::path environment_folder{};
+    std::chrono::seconds output_kept_time{};  ///< how long to keep the output of removed servers; 0: forever
+    std::string agent_url{};                  ///< the default value of MUSTER_ADDR for servers
   };
 
-  /// The host's threads call these. Calls about one server never overlap, but calls about different servers may. A
-  /// callback must not block.
+  /// The functions through which `server_host` reports results and events, on its own threads. Calls about one server
+  /// never overlap, but calls about different servers may. A callback must not block.
   struct callbacks {
     std::function<void(grid_node::action_done)> done;
     /// Reports that a server's process has exited. For a server in `found_servers`, it may be called before `open`
     /// returns.
     std::function<void(grid_node::process_ended)> ended;
     std::function<void(grid_node::process_replaced)> replaced{};
-    /// Optional. Reports that the host could not delete some data of removed servers. The host tries again after the
-    /// next `erase_data` action, and after a restart.
+    /// Optional. Reports that some data of removed servers could not be deleted. The deletion is retried after the next
+    /// `erase_data` action, and after a restart.
     std::function<void(const error&)> trash_failed{};
     /// Reports that an oversized output file was truncated although it could not be copied first. Required if
     /// `output_bytes_max` is set.
@@ -55,7 +56,7 @@ class server_host {
   server_host& operator=(const server_host&) = delete;
   ~server_host();
 
-  /// Returns an absolute path.
+  /// The absolute path of the node's data directory.
   [[nodiscard]] const std::filesystem::path& data_directory() const;
   /// Returns an absolute path, or an empty one if no output directory is configured.
   [[nodiscard]] const std::filesystem::path& output_directory() const;
@@ -66,7 +67,7 @@ class server_host {
 
   [[nodiscard]] grid_node::start_facts last_start_of(const std::string& server) const;
 
-  /// The tools stay valid until the host is destroyed.
+  /// Returns the objects that other code needs to start processes. They stay valid until this object is destroyed.
   [[nodiscard]] process_tools tools();
 
   /// Queues the action and returns immediately.
@@ -76,7 +77,7 @@ class server_host {
   /// Calls `work` when all queued jobs of the server are done. `work` must not block.
   void after_queued(const std::string& server, std::function<void()> work);
 
-  /// Calls `done` with the result of `usage_meter::measure`.
+  /// Measures the memory and CPU usage of the servers in `wanted`, and passes the result to `done`.
   void measure(node_protocol::usage_report wanted, std::function<void(node_protocol::usage_report)> done);
 
   /// Finishes the queued actions and ignores later ones. No callback runs after it returns. Running servers keep

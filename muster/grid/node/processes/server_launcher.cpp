@@ -74,8 +74,8 @@ result<file_descriptor> server_launcher::open_output(const descriptor::server_pl
   const auto logs = directory::open_or_make(settings_.output_directory);
   if (!logs) return fail(logs.error());
   file_descriptor out = logs->open_file(name, O_WRONLY | O_CREAT | O_APPEND);
-  // Some errors are not fatal. ELOOP means that the file is a symbolic link, and ENXIO that it is a pipe. The server
-  // opens such a file itself. A full disk need not stop a server that does not use Ice.
+  // Do not fail for a symbolic link (ELOOP) or a pipe (ENXIO), because the server opens such a file itself. Also
+  // tolerate a full disk, which need not stop a server that does not use Ice.
   if (!out && errno != ELOOP && errno != ENXIO && errno != ENOSPC && errno != EDQUOT) {
     return logs->failure("open", name);
   }
@@ -115,7 +115,8 @@ result<spawned_process> server_launcher::launch(const descriptor::server_plan& p
     // If stdout and stderr go to the same file, they share one pipe. Two pipes would lose the order of the lines.
     const auto value_of = descriptor::properties_of(plan);
     const bool shares_file = *output && value_of("Ice.StdOut") == value_of("Ice.StdErr");
-    // Keep a journal only if `open_output` has opened the file, which proves that the path is in the output directory.
+    // Write the combined log (the journal) only if `open_output` has opened the file, which proves that the path is in
+    // the output directory.
     journal_request journal{*output ? journal_path_of(plan).string() : "", settings_.output_bytes_max};
     *output = copier_.pipe_to(std::move(*output), journal);
     journal.is_error_output = true;

@@ -21,11 +21,12 @@ namespace muster::os {
 class server_launcher {
  public:
   struct options {
-    std::string output_directory{};  ///< absolute or empty
+    std::string output_directory{};  ///< the absolute path of the directory for output files, or empty
     std::uint64_t output_bytes_max{0};
-    std::string copier_program{};                ///< if empty, all servers write directly to their output files
-    std::filesystem::path environment_folder{};  ///< see `read_environment_file`
-    std::string agent_url{};                     ///< the default value of MUSTER_ADDR for servers
+    std::string copier_program{};  ///< if empty, all servers write directly to their output files
+    /// The directory whose environment files the node may read with its own rights, instead of the server's.
+    std::filesystem::path environment_folder{};
+    std::string agent_url{};  ///< the default value of MUSTER_ADDR for servers
   };
 
   /// Prepares this process for having many children: raises its limit of open files.
@@ -34,7 +35,8 @@ class server_launcher {
   /// Fails if one more server would leave the node too few open files for its own work.
   [[nodiscard]] result<void> check_open_file_limit(std::size_t running_servers) const;
 
-  /// Starts the server's process. `configuration` is the path for --Ice.Config. For `mark`, see process_mark.hpp.
+  /// Starts the server's process. `configuration` is the path for --Ice.Config. `mark` is the number that tags the
+  /// server's processes (process_mark.hpp).
   [[nodiscard]] result<spawned_process> launch(const descriptor::server_plan& plan, const std::optional<account>& user,
                                                const std::string& configuration, std::uint64_t mark) const;
   /// Starts a command in `/`, with the environment of a non-Ice program. Its stdout and stderr go to the pipe `output`.

@@ -21,8 +21,8 @@ namespace {
 
 enum class spawn_step { streams, user, working_directory, configuration, execute };
 
-/// The child sends this to the parent through a pipe. After vfork the two share their memory, but the child cannot rely
-/// on that, because ThreadSanitizer turns vfork into fork.
+/// The step at which the child has failed. The child sends it to the parent through a pipe. After vfork the two share
+/// their memory, but the child cannot rely on that, because ThreadSanitizer turns vfork into fork.
 struct failed_step {
   spawn_step step{};
   int errno_value{};
@@ -47,7 +47,7 @@ class child_setup {
         arguments_{pointers_to(request.arguments)},
         variables_{pointers_to(request.variables)} {}
 
-  /// Returns only in the parent. Unlike fork, vfork copies no page tables.
+  /// Creates the child process, and returns only in the parent. It uses vfork, which avoids copying the page tables.
   [[gnu::noinline]] pid_t start() const {
     const pid_t pid = ::vfork();
     if (pid == 0) run();
@@ -59,7 +59,7 @@ class child_setup {
     leave_terminal_and_group();
     if (const rlimit mark{request_.mark, RLIM_INFINITY}; request_.mark != 0) ::setrlimit(RLIMIT_LOCKS, &mark);
     if (!redirect_output()) give_up(spawn_step::streams);
-    // The next two steps each open a file. Closing stdin frees a file descriptor, even if the parent has none left.
+    // Close stdin first, because the next two steps each open a file, and the parent may have had no descriptor left.
     ::syscall(SYS_close, STDIN_FILENO);
     close_other_files();
     if (::syscall(SYS_openat, AT_FDCWD, "/dev/null", O_RDONLY) != STDIN_FILENO) give_up(spawn_step::streams);
@@ -135,7 +135,7 @@ class child_setup {
   void execute() const {
     int reason = ENOENT;
     for (const std::string& path : request_.paths) {
-      // Unlike execve, execvpe passes a script to the shell if the script has no `#!` line.
+      // Use execvpe, because unlike execve it passes a script without a `#!` line to the shell.
       ::execvpe(path.c_str(), arguments_.data(), variables_.data());
       const int failure = errno;
       if (failure != ENOENT && failure != ENOTDIR && failure != EACCES) return;

@@ -35,7 +35,7 @@ struct spawn_request {
 struct spawned_process {
   pid_t pid{};
   bool can_read_configuration{true};  ///< whether the child could read `spawn_request::configuration`
-  std::string warning{};              ///< for the caller to fill in
+  std::string warning{};              ///< a warning about the start; `spawn` leaves it for its caller to fill in
 };
 
 /// Starts a process and returns when its exec has succeeded. The process has a process group of its own, no controlling

@@ -20,8 +20,8 @@ template <typename Address>
 bool can_bind(int family, const Address& address) {
   const file_descriptor socket{::socket(family, SOCK_STREAM | SOCK_CLOEXEC, 0)};
   if (!socket) return errno == EAFNOSUPPORT;
-  // Connections in TIME_WAIT block a port for a minute, unless both the old and the new socket have SO_REUSEADDR. So
-  // with this option, the test fails only if the program itself could not bind the port again.
+  // Set SO_REUSEADDR, so that this test fails only if the program itself could not bind the port again. Connections in
+  // TIME_WAIT block a port for a minute, unless both the old and the new socket have that option.
   const int on = 1;
   ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
   return ::bind(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 || errno != EADDRINUSE;

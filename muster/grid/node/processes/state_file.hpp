@@ -17,13 +17,13 @@ struct state_file {
   /// unknown, or if the content is not tied to a grid.
   std::function<uuid()> database{[] { return uuid{}; }};
 
-  /// Fails with `not_found` if the file is missing or belongs to another grid, with `io_error` if the read fails, or
-  /// with an error of `envelope::open`.
+  /// Reads and verifies the file. Fails with `not_found` if the file is missing or belongs to another grid, with
+  /// `io_error` if the read fails, or with an error of `envelope::open`.
   [[nodiscard]] result<envelope::opened> read() const;
   /// Like `read`, but logs failures other than `not_found`. Only `io_error` is returned; other failures give empty
   /// content.
   [[nodiscard]] result<envelope::opened> load(event_log& log) const;
-  /// Atomic and durable, like `save_file`.
+  /// Replaces the file's content atomically and durably.
   [[nodiscard]] result<void> save(byte_view content) const;
   void remove() const;
 };

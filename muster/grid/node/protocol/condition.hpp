@@ -17,7 +17,7 @@ enum class server_fault : std::uint8_t { none, fails_to_start, keeps_crashing };
 struct server_failure {
   std::int64_t time_ms{0};  ///< 0 if the server has never failed
   std::string cause{};
-  std::string output{};  ///< the last lines of the server's journal or error output, if that is a file
+  std::string output{};  ///< the last lines of the server's log or error output, if that is a file
 
   friend bool operator==(const server_failure&, const server_failure&) = default;
 };
@@ -37,11 +37,14 @@ struct server_condition {
 
 /// How long a job may wait for a disk before the disk counts as hanging.
 inline constexpr duration disk_patience = std::chrono::seconds{10};
-/// The prefix of a disk warning if the disk hangs or rejects writes, as opposed to running low on space.
+/// The prefix of a disk warning if the disk hangs or rejects writes, as opposed to running low on space. Receivers
+/// match this text, so it is part of the wire format and must not be reworded.
 inline constexpr std::string_view disk_failure_lead = "a disk fails: ";
-/// The prefix of a certificate warning that is not about the validity period.
+/// The prefix of a warning that a certificate is unusable for a reason other than its dates. Receivers match this text,
+/// so it is part of the wire format and must not be reworded.
 inline constexpr std::string_view unusable_certificate_lead = "the certificate is unusable: ";
-/// The prefix of a certificate warning if a certificate of the chain has expired, or is not valid yet.
+/// The prefix of a warning that a certificate of the chain has expired, or is not valid yet. Receivers match this text,
+/// so it is part of the wire format and must not be reworded.
 inline constexpr std::string_view lapsed_certificate_lead = "new connections fail: ";
 
 /// The version and the health warnings of a node or a replica. Each warning is one sentence, or empty.
@@ -88,7 +91,7 @@ struct check_warning {
 struct unplanned_ends {
   std::uint32_t count{0};  ///< the number of exits that this node process knows of
   std::int64_t last_time_ms{0};
-  std::string last_cause{};  ///< "exit code 3", "signal SIGKILL"
+  std::string last_cause{};  ///< the cause of the last exit, such as "exit code 3" or "signal SIGKILL"
 
   void add(std::int64_t time_ms, const std::string& cause) { *this = {count + 1, time_ms, cause}; }
 

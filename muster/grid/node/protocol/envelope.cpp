@@ -10,8 +10,8 @@
 namespace muster::envelope {
 namespace {
 
-/// The magic number cannot be confused with an old file without an envelope: no such file begins with 0xfe, and no text
-/// file contains a zero byte.
+/// The first bytes of a state file. They distinguish it from an old file without a header: no such file begins with
+/// 0xfe, and no text file contains a zero byte.
 constexpr std::array<std::uint8_t, 8> magic{0xfe, 0, 'm', 'u', 's', 't', 'e', 'r'};
 constexpr std::size_t checksum_bytes = sizeof(std::uint64_t);
 
@@ -21,8 +21,8 @@ bool is_bare(byte_view file, bare_form form) {
     return std::ranges::all_of(file,
                                [](std::uint8_t byte) { return byte == '\n' || (byte >= ' ' && byte < magic[0]); });
   }
-  // Old binary files begin with 1. Also compare the rest of the magic number, in case this is an envelope whose first
-  // byte is corrupt.
+  // Old binary files begin with 1. Also compare the rest of the magic number, in case this is a file of the new format
+  // whose first byte is corrupt.
   return file[0] == 1 && (file.size() < magic.size() || !std::equal(magic.begin() + 1, magic.end(), &file[1]));
 }
 

@@ -10,7 +10,8 @@ namespace muster::node_protocol {
 
 [[nodiscard]] std::vector<term_start> terms_of(const replication::history& history);
 
-/// Returns an empty history if the terms are out of order or missing. Releases before 0.4.0 send no terms.
+/// Converts a node's record of terms to a replica's `history`. The result is empty if the terms are out of order, or
+/// missing, as they are from releases before 0.4.0.
 [[nodiscard]] replication::history to_history(const uuid& database, const known_history& known);
 
 }  // namespace muster::node_protocol

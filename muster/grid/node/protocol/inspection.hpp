@@ -18,10 +18,10 @@
 /// variant alternatives in this file defines the wire format.
 namespace muster::node_protocol {
 
-/// This timeout is long, because a call may start an IceBox service.
+/// The timeout of a call to an admin facet. It is long, because the call may start an IceBox service.
 inline constexpr std::chrono::seconds facet_call_timeout{60};
 
-/// In the order of `Ice::OperationMode`.
+/// The mode of an Ice call. The values are in the order of `Ice::OperationMode`.
 enum class call_mode : std::uint8_t { normal, nonmutating, idempotent };
 
 struct facet_call {
@@ -65,7 +65,7 @@ struct file_read {
   std::string log{};  ///< for `file_kind::log`: the path, which the server's descriptor must list
   /// Where to read. If it is not set, the answer has no text, and only tells where the last `last_lines` lines begin.
   std::optional<file_position> from{};
-  std::int32_t last_lines{-1};  ///< negative: the whole file
+  std::int32_t last_lines{-1};  ///< how many lines before the end to begin; negative: the whole file
   std::uint32_t bytes_max{0};   ///< limits the chunk's size; each line counts as its length + `line_overhead_bytes`
 };
 
@@ -78,7 +78,8 @@ struct file_chunk {
 using inspection = std::variant<facet_call, file_read>;
 using inspection_result = std::variant<std::monostate, facet_reply, file_chunk>;
 
-/// Receives the result of an inspection. It is called once, on any thread, and must not block.
+/// Receives the result of a file read or of a call to an admin facet. It is called once, on any thread, and must not
+/// block.
 using inspection_done = std::function<void(const result<inspection_result>&)>;
 
 }  // namespace muster::node_protocol

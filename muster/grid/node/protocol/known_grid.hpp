@@ -13,9 +13,10 @@ namespace muster::node_protocol {
 
 /// When the node's servers have last changed.
 struct server_history {
-  /// For each server, the serial of the assignment that last changed its plan.
+  /// For each server, the database's serial at which the node last received a changed plan for it.
   std::map<std::string, std::uint64_t> changed_at{};
-  std::map<std::string, std::string> kept{};  ///< see `missing_changes::kept_servers`
+  /// Maps a server's id to its application, if the node keeps a version of the server that the current master lacks.
+  std::map<std::string, std::string> kept{};
 
   friend bool operator==(const server_history&, const server_history&) = default;
 };
@@ -44,8 +45,9 @@ struct known_grid {
   uuid database{};
   std::vector<std::string> configured{};  ///< "HOST:PORT" for each endpoint of the node's `Ice.Default.Locator`
   std::vector<member> replicas{};
-  known_history history{};                  ///< the latest history from a replica that assigns this node's servers
-  std::optional<server_history> servers{};  ///< nothing until the first assignment; release 0.4.0 stores none
+  known_history history{};  ///< the latest history from a replica that assigns this node's servers
+  /// Nullopt until a replica first assigns the node's servers. Release 0.4.0 does not store this field.
+  std::optional<server_history> servers{};
   grid_details details{};
 
   friend bool operator==(const known_grid&, const known_grid&) = default;

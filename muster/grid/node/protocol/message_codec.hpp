@@ -17,8 +17,8 @@ namespace muster::node_protocol {
 [[nodiscard]] result<to_replica> decode_to_replica(byte_view input);
 [[nodiscard]] result<to_node> decode_to_node(byte_view input);
 
-/// An `inspection` asks to read a file or to call an admin facet. A master sends a bare inspection to a slave, using
-/// these two functions. An inspection for a node is wrapped in a `to_node` message instead.
+/// These two functions encode and decode a master's request to a slave to read a file or to call an admin facet. The
+/// same request to a node is wrapped in a `to_node` message instead.
 [[nodiscard]] bytes encode_inspection(const inspection& message);
 [[nodiscard]] result<inspection> decode_inspection(byte_view input);
 

@@ -27,13 +27,14 @@ namespace muster::node_protocol {
 inline constexpr std::uint32_t version_oldest = 1;
 inline constexpr std::uint32_t version_newest = 9;
 /// From this version on, a node restarts a server whose properties change unless an `update_notice` says otherwise, and
-/// answers assignments in any order.
+/// confirms `assignment` messages in any order.
 inline constexpr std::uint32_t version_with_restarts = 3;
-/// From this version on, reports carry conditions, and a node can be drained and reloaded.
+/// From this version on, reports carry health details (condition.hpp), and a node can be drained and reloaded.
 inline constexpr std::uint32_t version_with_conditions = 4;
-/// From this version on, a session also carries `agent_data`, and reports carry chosen ports.
+/// From this version on, a session also carries `agent_data`, and reports carry the ports that the node has chosen.
 inline constexpr std::uint32_t version_with_agents = 5;
-/// From this version on, a master sends its `member_list`, a node its `complaint`, and a status has `terms`.
+/// From this version on, a master lists all replicas (`member_list`), a node reports problems (`complaint`), and a
+/// replica's status includes its terms.
 inline constexpr std::uint32_t version_with_members = 6;
 /// From this version on, an agent's reports have versions, and a replica tells agents what it knows of other machines.
 inline constexpr std::uint32_t version_with_witnesses = 6;
@@ -43,9 +44,9 @@ inline constexpr std::uint32_t version_with_warnings = 6;
 inline constexpr std::uint32_t version_with_missing_changes = 7;
 inline constexpr std::uint32_t version_with_revocations = 7;
 inline constexpr std::uint32_t version_with_environment_files = 7;
-/// From this version on, `missing_changes` includes `kept_names`.
+/// From this version on, `missing_changes` includes the names under which clients find the servers (`kept_names`).
 inline constexpr std::uint32_t version_with_kept_names = 8;
-/// From this version on, an agent understands `agents::standing`.
+/// From this version on, a replica can tell an agent whether the replica is stale (`agents::standing`).
 inline constexpr std::uint32_t version_with_standing = 8;
 /// From this version on, reports carry `unplanned_ends`, and a node sends its `usage_report`.
 inline constexpr std::uint32_t version_with_usage = 8;
@@ -77,7 +78,7 @@ struct term_start {
   std::uint64_t number{0};
   uuid id{};
   std::uint64_t first_serial{0};
-  bool is_begun_by_copy{false};  ///< a restored or cloned database began this term without `--force`
+  bool is_begun_by_copy{false};  ///< this term began on a restored or cloned database, without `--force`
   bool is_replicated{false};     ///< at least one change of this term has reached a second replica
 
   friend bool operator==(const term_start&, const term_start&) = default;
@@ -106,7 +107,7 @@ struct member {
   friend bool operator==(const member&, const member&) = default;
 };
 
-/// In the order of `IceGrid::ServerState`.
+/// The state of a server. The values are in the order of `IceGrid::ServerState`.
 enum class server_state : std::uint8_t {
   inactive,
   activating,
@@ -152,7 +153,7 @@ using load_averages = std::array<float, 3>;
 
 // --- From a node to a replica ---
 
-/// The first message on a link. The replica answers with `welcome` or `refusal`.
+/// The first message that a node sends on a connection. The replica answers with `welcome` or `refusal`.
 struct hello {
   std::uint32_t oldest_version{version_oldest};
   std::uint32_t newest_version{version_newest};
@@ -165,8 +166,8 @@ struct hello {
 /// replica treats the node as active.
 struct report {
   std::vector<server_status> servers{};
-  /// The node's own condition. Requires `version_with_conditions`. If set, it is encoded after `servers`, followed by
-  /// each server's `condition`.
+  /// The node's own version and health. Requires `version_with_conditions`. If set, it is encoded after `servers`,
+  /// followed by each server's `condition`.
   std::optional<node_condition> node{};
   /// Whether the node may run programs. Requires `version_with_agents`. If set, it is encoded after the conditions,
   /// followed by each server's `port`.
@@ -193,13 +194,13 @@ struct subscription {
 /// The node has carried out an assignment: it has stopped the servers that had to stop, and has written the files of
 /// new and changed servers. Before version 3 this also confirms all earlier assignments.
 struct applied {
-  std::uint64_t number{0};              ///< `assignment::number`
+  std::uint64_t number{0};              ///< the number of the `assignment` that this message confirms
   std::vector<std::string> failures{};  ///< a message for each server that could not be installed or updated
 };
 
 /// The answer to a `request`. If the request has changed a server's status, the node sends a `report` before the reply.
 struct reply {
-  std::uint64_t request{0};        ///< `request::id`
+  std::uint64_t request{0};        ///< the id of the `request` that this message answers
   std::optional<error> failure{};  ///< `not_found`: no such server or adapter; see each command for other codes
   inspection_result content{};     ///< the result of `inspect`
 };
@@ -218,8 +219,9 @@ struct agent_data {
   bytes content{};
 };
 
-/// Reports a problem: the node has reached a replica of another grid, or a stale master or copy. The node tells that
-/// replica and those of its own grid, and repeats the message while the problem lasts. Needs `version_with_members`.
+/// Reports a problem: the node has reached a replica of another grid, or a stale master, or a stale clone of a replica.
+/// The node tells that replica and those of its own grid, and repeats the message while the problem lasts. Needs
+/// `version_with_members`.
 struct complaint {
   std::string text{};  ///< describes the problem and its fix for the operator; empty clears the problem
 };
@@ -248,7 +250,7 @@ struct missing_changes {
   /// The lookup names of each server in `kept_servers`, by server id. For a stale replica of another term, it also
   /// covers all servers that the missing changes affect. Requires `version_with_kept_names`; not encoded if empty.
   std::map<std::string, server_names> kept_names{};
-  /// The `fingerprint_of` the plan of each kept server that is in `kept_names`. It shows the master whether a
+  /// A hash of the plan of each server that is in both `kept_servers` and `kept_names`. It shows the master whether a
   /// deployment would restart that server. Only with `version_with_kept_fingerprints`; not encoded if empty.
   std::map<std::string, std::uint64_t> kept_fingerprints{};
 
@@ -279,7 +281,8 @@ struct refusal {
   error reason{};
 };
 
-/// A replica sends this when its role, its term or the set of active replicas changes. The node does not answer.
+/// A replica's role and log position. The replica sends it when its role, its term or the set of active replicas
+/// changes. The node does not answer.
 struct replica_status {
   bool is_master{false};
   position log_position{};
@@ -305,7 +308,7 @@ struct removal {
   std::string service{};  ///< empty: the whole server
 };
 
-/// The servers that the node should have.
+/// A replica's message that tells a node which servers are deployed on it.
 struct assignment {
   std::uint64_t number{0};  ///< counts up within a session
   position log_position{};
@@ -327,7 +330,7 @@ struct removal_notice {
   std::vector<std::string> servers{};
 };
 
-/// Says how to carry out the next assignment.
+/// Tells the node how to apply the server changes in the next `assignment` message.
 struct update_notice {
   static constexpr std::uint32_t since_version = version_with_restarts;
 
@@ -384,7 +387,7 @@ struct register_process {
   catalog::encoded_proxy proxy{};
 };
 
-/// The node immediately sends a `pong` with its current load, and then the `reply`.
+/// Checks that the node responds. The node immediately sends a `pong` with its current load, and then the `reply`.
 struct ping_node {};
 
 /// Shuts the node down. Answered immediately, without waiting for the node's servers to stop.
@@ -428,7 +431,7 @@ using command = std::variant<activate_adapter, start_server, stop_server, signal
                              register_adapter, register_process, ping_node, shut_down_node, inspect, drain_node,
                              withdraw_server, prove_server, check_start>;
 
-/// The node answers each request with one `reply`.
+/// A replica's command to a node. The node answers each request with one `reply`.
 struct request {
   std::uint64_t id{0};
   command content{};

@@ -13,7 +13,8 @@ struct running_server {
   std::uint32_t format{1};
   descriptor::server_plan started_plan{};
   descriptor::server_plan running_plan{};  ///< the plan whose properties were last sent to the process
-  /// The properties that the process has not confirmed yet. Here `service` holds the name of the admin facet.
+  /// The changed properties that the process has not confirmed yet. In each entry, the field `service` holds the name
+  /// of the admin facet through which they are set.
   std::vector<descriptor::communicator_plan> undelivered{};
   std::uint64_t assigned_properties{0};  ///< `hash_of_properties` of the plan without the node's own properties
   catalog::encoded_proxy process{};

@@ -11,7 +11,7 @@ namespace muster::node_protocol {
 /// replica marks all agents as silent after three seconds, and the node must have stopped trusting it by then.
 inline constexpr duration replica_silence_max = std::chrono::milliseconds{2800};
 
-/// An event of the session that carries `agent_data`. It goes to the agent, or to the replica's code for agents.
+/// An event of the session between an agent and a replica. It goes to the agent, or to the replica's code for agents.
 struct session_event {
   enum class kind : std::uint8_t {
     opened,      ///< the session has opened; reported only at the node
@@ -24,7 +24,7 @@ struct session_event {
   };
 
   kind what{};
-  link_id link{};      ///< at a replica, it is set only with `data`
+  link_id link{};      ///< the session's connection; at a replica, set only for a `data` event
   std::string peer{};  ///< the name of the other side; at a node, it is set only with `opened`
   bytes content{};
   std::uint32_t version{0};  ///< the protocol version; set only with `opened`, and at a replica with `data`
