@@ -51,8 +51,8 @@ void replicator::state::supersede(const origin_id& older, const origin_id& newer
   drop_origin(older.node);
 }
 
-// `refused_members_` holds the incarnations that this node has removed, but that the caller still reports as up. At
-// each gossip interval, this node sends them a `forgotten` message, which tells them to take a new incarnation.
+// Stops the periodic `forgotten` messages that tell `origin` to rejoin with a new incarnation. They go to
+// `refused_members_`: the incarnations that this node has removed, but that the membership layer still reports as up.
 void replicator::state::remove_refused_member(const origin_id& origin) {
   const auto found = refused_members_.find(origin.node);
   if (found != refused_members_.end() && found->second <= origin.incarnation) refused_members_.erase(found);

@@ -11,8 +11,8 @@ bool change_set::position_equal::operator()(const probe& left, std::uint32_t rig
 }
 
 void change_set::record(change change, std::uint64_t hash) {
-  // A removal (`vanished`) may cancel a pending addition. An addition may cancel only a pending removal, so it needs no
-  // lookup while `removal_count_` is 0.
+  // Search for an opposite pending change only if there can be one: this change is a removal (`vanished`), or some
+  // removal is pending.
   const bool may_cancel = !pending_.empty() && (change.vanished || removal_count_ > 0);
   if (may_cancel && !is_indexed_) {
     index_.reserve(pending_.size());

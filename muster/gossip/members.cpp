@@ -52,8 +52,8 @@ std::vector<origin_id> members::pick(std::size_t count, prng& random, const orig
 
 void members::swap_positions(position left, position right) {
   if (left == right) return;
-  // `by_node_` holds positions in `members_`, and hashes each position by the name of the member there. A swap changes
-  // both hashes, so reinsert both.
+  // Remove both positions from the index `by_node_` before the swap, and reinsert them afterwards. The index hashes a
+  // position by the name of the member there, so the swap changes both hashes.
   by_node_.erase(left);
   by_node_.erase(right);
   std::swap(members_[left], members_[right]);
@@ -127,7 +127,7 @@ void members::clear_forgotten() {
 
 void members::drop_oldest_forgotten() {
   const auto found = forgotten_.find(by_age_.front().origin.node);
-  // If `forget` was called again for this node, keep refusing it until that later entry of `by_age_` is dropped.
+  // Stop refusing the node, unless a later call of `forget` has extended its deadline.
   if (found != forgotten_.end() && found->second.until <= by_age_.front().until) {
     forgotten_.erase(found);
   }

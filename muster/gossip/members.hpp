@@ -45,17 +45,18 @@ class members {
   void mark_unreachable(const origin_id& origin);
   void remove(const node_id& node);
 
-  /// Refuses this and earlier incarnations of the node until `until`. If more than `nodes_max` nodes are refused, drops
-  /// the oldest refusals.
+  /// Records that `origin` was removed, so that it and earlier incarnations of its node are refused until `until`. If
+  /// more than `nodes_max` nodes are recorded, drops the oldest records.
   void forget(const origin_id& origin, instant now, instant until, std::size_t nodes_max);
   [[nodiscard]] bool is_forgotten(const origin_id& origin) const;
-  /// The highest refused incarnation of the node. To rejoin, the node needs a higher one.
+  /// Returns the node's highest incarnation that was removed and is still refused. To rejoin, the node needs a higher
+  /// one.
   [[nodiscard]] origin_id highest_forgotten(const node_id& node) const;
   void clear_forgotten();
-  /// Drops the refusals that have expired.
+  /// Stops refusing the removed incarnations whose deadline (`until` in `forget`) has passed.
   void expire(instant now);
   [[nodiscard]] std::size_t forgotten_count() const noexcept { return forgotten_.size(); }
-  /// Visits the incarnations that were forgotten at or after `since` and are still refused.
+  /// Visits the incarnations that were removed from the cluster at or after `since`, and are still refused.
   void for_each_forgotten(instant since, const std::function<void(const origin_id&)>& visit) const;
 
  private:
@@ -89,7 +90,8 @@ class members {
 
   [[nodiscard]] position position_of(const node_id& node) const;
   void swap_positions(position left, position right);
-  /// If the member is up, moves it out of the first `up_count_` positions. Returns its new position.
+  /// Moves a member that is up to the second part of `members_`, which holds the members that are not up. Returns the
+  /// member's position afterwards.
   position remove_from_up(position index);
   void drop_oldest_forgotten();
 

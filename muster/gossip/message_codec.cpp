@@ -109,8 +109,8 @@ class registration_reader {
 void put(byte_writer& out, const origin_update& part) {
   put(out, part.origin);
   out.u8(part.is_snapshot ? 1 : 0);
-  // Each operation raises the version by one. So unless `is_snapshot` is set, only `base` is written: the reader gets
-  // `after.version` by adding the number of operations.
+  // Write the final version of a snapshot, or the starting version (`base`) of a list of operations. Each operation
+  // raises the version by one, so the reader can compute the list's final version.
   out.size(part.is_snapshot ? part.after.version.value() : part.base.value());
   out.size(part.after.count);
   out.u64(part.after.checksum);

@@ -14,8 +14,8 @@
 /// registrations made there. Its *version* counts its operations; each operation adds or removes one registration.
 namespace muster::gossip {
 
-/// At `version`, the origin has `count` registrations, whose hashes add up to `checksum`. Other nodes use this to check
-/// that their copy of the registrations is correct and complete.
+/// Describes one node's registrations: at `version`, there are `count` of them, and their hashes add up to `checksum`.
+/// Other nodes use it to check that their copy is correct and complete.
 struct summary {
   gossip::version version;
   std::uint64_t count{0};
@@ -31,8 +31,8 @@ struct operation {
   friend bool operator==(const operation&, const operation&) = default;
 };
 
-/// An update of one origin's registrations. It holds either the operations from version `base` + 1 to `after.version`,
-/// or a snapshot of all registrations at `after.version`.
+/// An update of the registrations of one node incarnation (`origin`). It holds either the additions and removals from
+/// version `base` + 1 to `after.version`, or a snapshot of all registrations at `after.version`.
 struct origin_update {
   origin_id origin;
   /// If true, `operations` lists all of the origin's registrations and replaces the receiver's copy; `base` is then 0.
@@ -40,27 +40,29 @@ struct origin_update {
   version base;
   std::vector<operation> operations;
   summary after;
-  std::uint64_t remaining{0};  ///< how many later operations did not fit; the receiver requests them
+  std::uint64_t remaining{0};  ///< later operations that did not fit in this reply; the receiver requests them
 
   friend bool operator==(const origin_update&, const origin_update&) = default;
 };
 
-/// Carries a new change (eager push), a relayed change, or the answer to a request.
+/// Carries changes of registrations: the sender's own new changes, changes that it relays, or changes that the receiver
+/// requested.
 struct update {
   std::uint8_t hops{0};  ///< if above 0, the receiver relays the parts that are new to it, with one hop less
   std::vector<origin_update> parts;
   friend bool operator==(const update&, const update&) = default;
 };
 
-/// Starts the periodic comparison between two nodes. It carries one hash over all origins that the sender knows. A
-/// receiver with the same hash does not answer.
+/// Starts the periodic comparison of two nodes' state (anti-entropy). It carries one hash over the versions of all
+/// nodes' registrations, as the sender knows them. A receiver with the same hash does not answer.
 struct root {
   std::uint64_t hash{0};
   friend bool operator==(const root&, const root&) = default;
 };
 
-/// Answers a `root` whose hash differs from this node's, if a `digest` of all origins would be large.
-/// The origins are divided into buckets by their node's name, and this message has one hash for each bucket.
+/// Narrows down where two nodes' states differ. The nodes are divided into buckets by name, and this message has a hash
+/// of each bucket's state. It answers a `root` message with a different hash, if a `digest` of all nodes would be
+/// large.
 struct buckets {
   std::array<std::uint64_t, bucket_count> hashes{};
   friend bool operator==(const buckets&, const buckets&) = default;
@@ -74,7 +76,8 @@ struct digest_line {
   friend bool operator==(const digest_line&, const digest_line&) = default;
 };
 
-/// Lists the sender's versions of the origins whose node names hash to a value from `first` to `last`, inclusive.
+/// Lists which version of each node's registrations the sender has. It covers the nodes whose names hash to a value
+/// from `first` to `last`, inclusive.
 struct digest {
   node_hash first;
   node_hash last;
@@ -82,7 +85,8 @@ struct digest {
   friend bool operator==(const digest&, const digest&) = default;
 };
 
-/// Gives a new peer the summary of the sender's own registrations.
+/// Gives a new peer the version, count and checksum of the sender's own registrations, so that the peer can request
+/// what it lacks.
 struct greeting {
   summary own;
   bool wants_reply{false};  ///< requests a greeting in return
@@ -96,13 +100,14 @@ struct want_line {
   friend bool operator==(const want_line&, const want_line&) = default;
 };
 
-/// Requests the operations after the given versions.
+/// Requests missing changes of registrations. Each line names a node, and the version of its registrations that the
+/// sender already has.
 struct want {
   std::vector<want_line> lines;
   friend bool operator==(const want&, const want&) = default;
 };
 
-/// One piece of a snapshot of an origin's registrations.
+/// One piece of a snapshot of one node's registrations.
 struct chunk {
   origin_id origin;
   gossip::summary summary;
@@ -120,8 +125,8 @@ struct want_chunks {
   friend bool operator==(const want_chunks&, const want_chunks&) = default;
 };
 
-/// Informs the node that `origin` names that it has been removed. The sender refuses that incarnation and all earlier
-/// ones, so the receiver must continue under a higher incarnation.
+/// Informs the receiver that its incarnation `origin` has been removed from the cluster. The sender refuses that
+/// incarnation and all earlier ones, so the receiver must rejoin with a higher incarnation.
 struct forgotten {
   origin_id origin;
   friend bool operator==(const forgotten&, const forgotten&) = default;

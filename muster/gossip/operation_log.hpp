@@ -17,8 +17,8 @@ class operation_log {
  public:
   struct record {
     gossip::operation operation;
-    summary after;           ///< version, count and checksum of the origin's registrations after the operation
-    std::uint64_t previous;  ///< position of the origin's previous operation, or 0
+    summary after;           ///< version, count and checksum of the node's registrations after the operation
+    std::uint64_t previous;  ///< log position of the same node's previous operation, or 0
   };
   /// A position in the log; 0 means none.
   using position = std::uint64_t;
@@ -26,11 +26,11 @@ class operation_log {
   operation_log(std::size_t operations_max, std::size_t bytes_max) noexcept
       : operations_max_{operations_max}, bytes_max_{bytes_max} {}
 
-  /// Appends an operation and returns its position. `previous` is the position of the origin's previous operation, or
-  /// 0.
+  /// Appends an operation and returns its position. `previous` is the position of the same node incarnation's previous
+  /// operation, or 0.
   position append(operation operation, const summary& after, position previous);
 
-  /// Returns an origin's operations after version `base`, oldest first. `last` is the position of the origin's latest
+  /// Returns one node incarnation's operations after version `base`, oldest first. `last` is the position of its latest
   /// operation. Returns `nullopt` if no operation follows `base`, or if the log does not reach back to `base`. The
   /// pointers are valid until the next `append`.
   [[nodiscard]] std::optional<std::vector<const record*>> since(position last, version base) const;

@@ -13,12 +13,12 @@ namespace muster::gossip {
 /// its *origin*.
 enum class news_source : std::uint8_t {
   any_member,   ///< members relay each other's registrations, so any peer can make up for a lost message
-  origin_only,  ///< only from the origin; an update from another member only triggers a request to the origin
+  origin_only,  ///< only from the node that made them; another member's update just triggers a request to that node
 };
 
 /// The timing and limits of gossip on one node. Size limits should be equal on all nodes;
-/// docs/internals/protocols/gossip.md describes the effect if they differ. A *transfer* sends a snapshot of one
-/// origin's registrations in chunks.
+/// docs/internals/protocols/gossip.md describes the effect if they differ. A *transfer* sends a snapshot of one node's
+/// registrations in chunks.
 struct options {
   // Timing.
   duration gossip_interval{std::chrono::seconds{1}};  ///< how often to compare state with a random peer
@@ -27,7 +27,7 @@ struct options {
   duration forgotten_horizon{std::chrono::hours{24}};
   duration want_timeout{std::chrono::milliseconds{500}};  ///< timeout before an unanswered request is resent
   duration transfer_timeout{std::chrono::seconds{1}};     ///< time until a stalled transfer is retried (3 times)
-  duration frozen_timeout{std::chrono::seconds{10}};      ///< how long a sender keeps a snapshot that is not used
+  duration frozen_timeout{std::chrono::seconds{10}};      ///< how long a snapshot is kept for a transfer that is idle
 
   /// Whether a node's registrations are accepted from any member, or only from that node. This setting may differ
   /// between nodes. With TLS, `cluster::join` defaults to `origin_only`, so that no node can forge another's
@@ -38,8 +38,8 @@ struct options {
   /// If more peers than this are up, a change is sent to only a few of them, which relay it. Applies only with
   /// `news_source::any_member`.
   std::size_t push_peers_max{256};
-  std::size_t push_fan_out{8};   ///< when peers relay: to how many peers the origin sends a change
-  std::size_t relay_fan_out{4};  ///< when peers relay: to how many peers each receiver forwards a new change
+  std::size_t push_fan_out{8};   ///< above `push_peers_max`: how many peers a node sends its own change to
+  std::size_t relay_fan_out{4};  ///< above `push_peers_max`: how many peers a receiver relays a new change to
 
   // Size limits.
   std::size_t registrations_per_origin_max{1'000'000};

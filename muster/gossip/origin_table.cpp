@@ -129,7 +129,8 @@ std::string origin_table::rejection_reason(const origin_record& origin, std::str
 
 bool origin_table::try_add(origin_record& origin, const registration& registration, std::uint64_t hash) {
   if (std::string reason = rejection_reason(origin, registration.key.view(), registration.entry); !reason.empty()) {
-    // A registration that is too long will never fit, so fetching it again is useless.
+    // Mark the copy as not repairable if the key, path or type is too long, because fetching it again would fail in the
+    // same way.
     const bool is_too_long = registration.key.size() > options_.key_bytes_max ||
                              registration.entry.path.size() > options_.path_bytes_max ||
                              registration.entry.type.size() > options_.type_bytes_max;
@@ -193,8 +194,8 @@ origin_table::outcome origin_table::apply(origin_record& origin, std::span<const
       (void)try_add(origin, operation.registration, hash);
     }
     running_summary = {version{running_summary.version.value() + 1}, origin.stored.count, origin.checksum};
-    // Each log entry holds the count and checksum of the origin's registrations after the operation. If this node lacks
-    // some of the registrations, it cannot compute these values, so it does not log the operation.
+    // Log the operation only if this node's copy of the registrations is complete. A log entry holds their count and
+    // checksum, which cannot be computed from an incomplete copy.
     if (origin.complete) origin.last_logged = log_.append(operation, running_summary, origin.last_logged);
   }
   set_current(origin, after);
@@ -206,7 +207,7 @@ origin_table::outcome origin_table::apply(origin_record& origin, std::span<const
     origin.is_repairable = true;
     out = outcome::diverged;
   } else if (!was_complete && origin.stored.count == after.count && origin.checksum == after.checksum) {
-    origin.complete = true;  // the origin has removed the registrations that were left out
+    origin.complete = true;  // the owning node has removed the registrations that this node lacked
     out = outcome::complete_again;
   }
   if (!was_complete || !origin.complete) origin.last_logged = 0;
@@ -225,8 +226,8 @@ void origin_table::begin_install(origin_record& origin, snapshot_content content
 }
 
 std::optional<origin_table::outcome> origin_table::continue_install(origin_record& origin, std::size_t count_max) {
-  // A stored registration that is also in the snapshot must not be reported as removed. So it moves to the end of the
-  // list, which leaves the stale registrations at the front.
+  // Move each stored registration that is also in the snapshot to the end of the list, instead of removing and adding
+  // it again, so that no change is reported. The stale registrations remain at the front, and are removed afterwards.
   auto& state = *origin.installing;
   for (; count_max > 0 && state.content.size() != 0; --count_max) {
     const registration current = state.content.take();

@@ -24,22 +24,23 @@ namespace muster::gossip {
 struct origin_record {
   origin_id id;
   node_hash name_hash;
-  /// The version of this copy, with the count and checksum of the registrations that the origin had at that version.
-  /// If `complete` is set, the stored registrations have this count and checksum.
+  /// The version that this copy has reached, with the count and checksum that the owning node reported for that
+  /// version. If `complete` is set, the stored registrations match this count and checksum.
   summary current;
   std::uint64_t checksum{0};         ///< the sum of the hashes of the stored registrations
   registration_table::chain stored;  ///< the list of the stored registrations
-  /// The origin's latest operation in the log. A peer that is behind gets the operations that it lacks from the log. If
-  /// this is 0, as after `begin_install`, the peer needs a snapshot instead.
+  /// The log position of the latest change to these registrations, used to find the changes that a lagging peer lacks.
+  /// It is 0 if the log cannot be used, as after `begin_install`; the peer then needs a snapshot.
   operation_log::position last_logged{0};
-  registration_table::owner number{0};  ///< identifies the origin in the `registration_table`
-  /// False if registrations were left out because of a limit in `options`, or if the stored ones do not match
-  /// `current`. An incomplete copy is never sent to peers.
+  registration_table::owner number{0};  ///< identifies this record in the `registration_table`
+  /// Whether this node holds an exact copy of the registrations. False if some were left out because of a limit in
+  /// `options`, or if the count or checksum differs from `current`. An incomplete copy is never sent to peers.
   bool complete{true};
-  /// Whether fetching the registrations again may complete the copy. False if a registration was too long.
+  /// Whether fetching the registrations again could complete an incomplete copy. False if a key, path or type was too
+  /// long to store.
   bool is_repairable{false};
 
-  /// A snapshot that is replacing the stored registrations. Meanwhile the copy is not `complete`.
+  /// The progress of replacing the stored registrations with a received snapshot. `complete` is false meanwhile.
   struct installation {
     snapshot_content content;
     gossip::summary summary;
@@ -66,34 +67,34 @@ class origin_table {
   /// Returns the node's record, or null if no incarnation of the node has one.
   [[nodiscard]] origin_record* find(const node_id& node);
   [[nodiscard]] const origin_record* find(const node_id& node) const;
-  /// Creates a record at version 0. The node must not have one yet.
+  /// Creates an empty record, at version 0, for the registrations of `origin`. Its node must not have a record yet.
   origin_record& open(const origin_id& origin);
   /// Takes the record out of the table, so that `find` no longer returns it. Its registrations stay until
   /// `drop_retired` has removed them.
   void retire(const node_id& node);
   [[nodiscard]] const std::vector<origin_record*>& retired() const noexcept { return retired_; }
-  /// Removes up to `count_max` registrations of a retired record, oldest first, and then the record if it is empty.
-  /// Returns how many it has removed. Appends them to `removed` unless that is null.
+  /// Removes up to `count_max` registrations of a record that was passed to `retire`, oldest first. Deletes the record
+  /// once it is empty. Returns how many it has removed. Appends them to `removed` unless that is null.
   std::size_t drop_retired(origin_record& origin, std::size_t count_max, std::vector<registration>* removed = nullptr);
-  /// Removes one registration from a retired record. Returns false if the record does not have it.
+  /// Removes one registration from a record that was passed to `retire`. Returns false if the record does not have it.
   bool remove_retired(origin_record& origin, std::string_view key, const entry& entry);
 
   enum class outcome : std::uint8_t {
     done,
     left_out,        ///< registrations that exceed a limit in `options` were not stored; the rest was applied
-    diverged,        ///< the stored registrations do not match the count or checksum in `current`
-    complete_again,  ///< the copy was incomplete, and now matches `current`
+    diverged,        ///< the stored registrations lack the count or checksum that their node reported
+    complete_again,  ///< the stored registrations were incomplete, and now match the reported count and checksum
   };
 
   /// Returns a text that names the limit that this registration would exceed, or an empty text if it can be stored.
   [[nodiscard]] std::string rejection_reason(const origin_record& origin, std::string_view key,
                                              const entry& entry) const;
 
-  /// Applies the operations that follow the origin's current version. `after` has the origin's version, count and
-  /// checksum after the last one.
+  /// Applies another node's additions and removals, which must directly follow the stored version. `after` is the
+  /// version, count and checksum that the node reported for the result.
   [[nodiscard]] outcome apply(origin_record& origin, std::span<const operation> operations, const summary& after);
-  /// Applies an operation that this node makes. Before an addition, the caller must check that `rejection_reason` is
-  /// empty. Returns the updated `own.current`.
+  /// Adds or removes one of this node's own registrations. Before an addition, the caller must check that
+  /// `rejection_reason` is empty. Returns the new version, count and checksum.
   const summary& apply_local(origin_record& own, operation operation);
   /// Begins to replace the origin's registrations with a snapshot. Nothing else may change these registrations until
   /// `continue_install` has returned an outcome.
@@ -103,12 +104,13 @@ class origin_table {
   [[nodiscard]] std::optional<outcome> continue_install(origin_record& origin, std::size_t count_max);
 
   [[nodiscard]] bool contains(const origin_record& origin, std::string_view key, const entry& entry) const;
-  /// The `rejection_reason` of the last registration that was left out.
+  /// Returns a text that names the limit that most recently kept a registration from being stored.
   [[nodiscard]] const std::string& last_rejection() const noexcept { return last_rejection_; }
   [[nodiscard]] std::uint64_t left_out_total() const noexcept { return left_out_total_; }
 
   [[nodiscard]] std::uint64_t root_hash() const noexcept { return root_; }
-  /// Origins are divided into buckets by `name_hash`. Each hash is like `root_hash`, but covers only one bucket.
+  /// Returns one state hash for each bucket of nodes, so that peers can narrow down a difference in `root_hash`. Nodes
+  /// are assigned to buckets by `name_hash`.
   [[nodiscard]] const std::array<std::uint64_t, bucket_count>& bucket_hashes() const noexcept { return buckets_; }
   /// The records whose `name_hash` is in this range, sorted by that hash and then by name.
   [[nodiscard]] std::vector<const origin_record*> between(node_hash first, node_hash last) const;

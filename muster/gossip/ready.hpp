@@ -46,15 +46,15 @@ struct forgotten_self {
 
 /// The kinds of `event`. An *origin* is one incarnation of a node, and owns the registrations that it makes.
 enum class event_kind : std::uint8_t {
-  forgotten_self,       ///< see `ready::forgotten_self`
-  origin_superseded,    ///< a later incarnation replaced the origin, whose registrations were dropped
+  forgotten_self,       ///< this node needs a new incarnation; see `ready::forgotten_self`
+  origin_superseded,    ///< a node has a new incarnation, so the old one's registrations were dropped
   origin_forgotten,     ///< a member was removed from the cluster, and its registrations were dropped
   forgotten_came_back,  ///< a removed incarnation reappeared and was refused
-  over_bound,           ///< an origin's registrations exceed a limit in `options`; the excess is not stored
-  within_bounds_again,  ///< this node again holds all registrations of an origin, after `over_bound` or `diverged`
-  diverged,             ///< the copy of an origin's registrations has a wrong count or checksum; it is fetched again
+  over_bound,           ///< a node's registrations exceed a limit in `options`; the excess is not stored
+  within_bounds_again,  ///< this node again holds all registrations of a peer, after `over_bound` or `diverged`
+  diverged,             ///< the copy of a peer's registrations has a wrong count or checksum; it is fetched again
   malformed,            ///< a member sent an invalid message, which was dropped
-  transfer_failed,      ///< fetching an origin's registrations in chunks stalled; anti-entropy starts it again
+  transfer_failed,      ///< fetching a peer's registrations in chunks stalled; anti-entropy starts it again
 };
 
 [[nodiscard]] std::string_view to_string(event_kind value) noexcept;
@@ -62,8 +62,8 @@ enum class event_kind : std::uint8_t {
 /// An event for the operator's log. Most kinds are reported at most once a minute for each node.
 struct event {
   event_kind kind{};
-  origin_id origin;     ///< the origin that the event is about, if any
-  std::string message;  ///< readable without the other fields
+  origin_id origin;     ///< the node incarnation that the event is about, if any
+  std::string message;  ///< a description that can be understood without the other fields
 };
 
 /// The effects that the caller of `replicator::poll_ready` must carry out. The caller may handle the fields in any

@@ -6,8 +6,8 @@ namespace muster::gossip {
 
 namespace {
 
-/// Returns a registration's hash for `index_`. Several origins may have equal registrations, and `index_` holds them
-/// all. Mixing in the origin's number keeps their hashes from colliding.
+/// Returns a registration's hash for `index_`. It mixes in `owner_number`, so that equal registrations of different
+/// nodes do not collide.
 std::uint32_t index_hash(std::uint64_t hash, registration_table::owner owner_number) noexcept {
   return static_cast<std::uint32_t>(mixed(hash + owner_number));
 }

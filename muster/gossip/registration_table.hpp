@@ -23,10 +23,10 @@ class registration_table {
  public:
   using slot_number = std::uint32_t;
   static constexpr slot_number none = 0xffff'ffffU;
-  /// A number that identifies an origin. The caller assigns it.
+  /// Identifies the node incarnation that made a registration. The caller assigns the numbers.
   using owner = std::uint32_t;
 
-  /// The list of one origin's registrations, oldest first. The caller stores the `chain` and passes it in.
+  /// The list of one node incarnation's registrations, oldest first. The caller stores the `chain` and passes it in.
   struct chain {
     slot_number first{none};
     slot_number last{none};

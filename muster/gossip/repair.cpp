@@ -15,11 +15,12 @@ namespace muster::gossip {
 
 namespace {
 
-/// With more origins than this, a differing `root` is answered with `buckets` instead of a `digest` of all origins.
+/// The most nodes for which a differing root hash is answered with a full list of versions (a `digest`). With more
+/// nodes, the answer is one hash for each group of nodes (`buckets`).
 constexpr std::size_t origins_without_buckets_max = 64;
 
-/// For this long after a node is removed, digests list it as forgotten. Otherwise peers that have not learned of the
-/// removal yet would send its registrations again.
+/// How long digests keep listing a node as removed. Without that entry, peers that have not yet learned of the removal
+/// would send the node's registrations again.
 constexpr duration forgotten_listing_period{std::chrono::minutes{1}};
 
 constexpr node_hash last_hash{~std::uint64_t{0}};
@@ -81,8 +82,8 @@ void replicator::state::send_digests(const origin_id& to, node_hash first, node_
   for (std::size_t i = 0; i < lines.size(); ++i) {
     const auto& [name_hash, line] = lines[i];
     used_bytes += encoded_bytes_max(line.origin) + 10;  // the version takes at most 10 bytes
-    // Keep origins with the same `name_hash` in one digest. A digest covers a range of hashes, and its receiver assumes
-    // that this node lacks every origin in that range that the digest does not list.
+    // Start a new digest when this one is full, but never between two nodes with the same `name_hash`. A digest covers
+    // a range of hashes, and its receiver assumes that this node has no data for any unlisted node in that range.
     if (used_bytes > options_.message_bytes_max && i > 0 && name_hash != lines[i - 1].first) {
       part.last = node_hash{name_hash.value() - 1};
       send(to, std::exchange(part, digest{name_hash, last, {}}));
@@ -113,7 +114,7 @@ void replicator::state::handle(const origin_id& from, const digest& digest, inst
       continue;
     }
     if (local_copy != nullptr && line.origin.incarnation < local_copy->id.incarnation) {
-      continue;  // the peer knows only an earlier incarnation, so the next loop offers the later one to the peer
+      continue;  // the peer knows only an older incarnation; the loop below offers it the newer one
     }
     listed_incarnations[line.origin.node] = line.origin.incarnation;
     if (local_copy != nullptr && local_copy->id == line.origin && line.version < local_copy->current.version) {
@@ -181,9 +182,9 @@ void replicator::state::offer(const origin_id& to, const origin_record& origin, 
     send_missing(to, origin, peer_version, budget_bytes, now);
     return;
   }
-  // Here `options::taken_from` is `origin_only`, and the operations are another node's. A peer with the same setting
-  // would refuse them, so send only the origin's version. Such a peer then asks the origin for the operations. A peer
-  // with `any_member` sees from the version that it is behind, and asks this node.
+  // Send only the version of this other node's registrations, not the changes. This node uses `origin_only`, and a peer
+  // with the same setting would refuse relayed changes. The version shows the peer that it is behind. It then requests
+  // the changes from the owning node, or from this node if it uses `any_member`.
   const std::size_t size = message_overhead_bytes + encoded_bytes_max(origin.id);
   if (size <= budget_bytes) {
     budget_bytes -= size;
@@ -195,7 +196,7 @@ void replicator::state::offer(const origin_id& to, const origin_record& origin, 
 void replicator::state::send_missing(const origin_id& to, const origin_record& origin, version peer_version,
                                      std::size_t& budget_bytes, instant now) {
   if (!origin.complete) {
-    return;  // this node's copy is incomplete; the peer can get a complete one elsewhere
+    return;  // never send an incomplete copy of the registrations; the peer can get them elsewhere
   }
   const std::size_t overhead = message_overhead_bytes + encoded_bytes_max(origin.id);
   const auto missing = peer_version == version{0} ? std::nullopt : table_.log().since(origin.last_logged, peer_version);
@@ -215,8 +216,8 @@ void replicator::state::send_missing(const origin_id& to, const origin_record& o
         part.after = (*missing)[i]->after;
       }
       budget_bytes -= std::min(budget_bytes, used_bytes);
-      // If the budget is used up, tell the receiver how many operations remain. The receiver requests them when this
-      // part arrives, so a slow receiver is not flooded.
+      // If the reply has reached its size limit, tell the receiver how many operations remain. The receiver requests
+      // them when this part arrives, so a slow receiver is not flooded.
       part.remaining =
           budget_bytes < options_.message_bytes_max ? origin.current.version.value() - part.after.version.value() : 0;
       send_answer(to, std::move(part), used_bytes);
@@ -259,14 +260,14 @@ void replicator::state::refetch_incomplete_copies(instant now) {
   constexpr duration retry_delay{std::chrono::minutes{1}};
   for (auto i = to_refetch_.begin(); i != to_refetch_.end();) {
     const origin_record* const record = table_.find(i->first);
-    // Stop refetching if the copy is gone, complete or not repairable. A copy is not repairable if one of its
-    // registrations is too long for this node to store.
+    // Stop refetching a node's registrations if they were dropped, are now complete, or can never be complete because
+    // one of them is too long to store.
     if (record == nullptr || record->complete || !record->is_repairable) {
       i = to_refetch_.erase(i);
       continue;
     }
     instant& not_before = (i++)->second;
-    // `current.count` is how many registrations the origin announced, and `stored.count` is how many this node holds.
+    // Count the missing registrations: the number that the owning node announced, minus the number stored here.
     const std::size_t missing_count =
         record->current.count - std::min<std::uint64_t>(record->current.count, record->stored.count);
     if (not_before > now || request_deadlines_.contains(record->id.node) ||
@@ -275,8 +276,8 @@ void replicator::state::refetch_incomplete_copies(instant now) {
         table_.registrations().key_count() + missing_count > options_.keys_max) {
       continue;
     }
-    // Prefer to ask the origin itself. `retry_delay` limits the traffic in case fetching never helps, because the
-    // origin announces a count or checksum that does not match its registrations.
+    // Prefer to fetch the registrations from the node that made them. Wait `retry_delay` between attempts, because
+    // fetching never succeeds if that node announces a wrong count or checksum.
     const auto random_peers = members_.pick(1, random_, self_, record->id);
     if (members_.is_up(record->id) || (!random_peers.empty() && is_trusted_source(random_peers.front(), record->id))) {
       not_before = now + retry_delay;

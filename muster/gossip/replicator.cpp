@@ -232,13 +232,14 @@ instant replicator::state::next_deadline() const {
 ready replicator::state::poll_ready() {
   ready out;
   out.changes = table_.changes().take();
-  // Send updates before greetings. A greeting states this node's version, so a peer that got the greeting first would
-  // request updates that are already on their way.
+  // Send updates before the greetings in `outbox_`. A greeting announces the version of this node's registrations, so a
+  // peer that got it first would request updates that are already on their way.
   push_own(out);
   relay(out);
   std::ranges::move(std::exchange(outbox_, {}), std::back_inserter(out.messages));
   appendable_answer_bytes_ = 0;
-  // Pack the requests for missing operations into `want` messages. Each line of a `want` asks about one origin.
+  // Pack the requests for missing operations into `want` messages. Each line of a `want` asks about one node's
+  // registrations.
   for (auto& [to, lines] : std::exchange(wants_, {})) {
     constexpr std::size_t lines_in_a_message_max = 256;
     constexpr std::size_t version_bytes_max = 10;

@@ -21,9 +21,9 @@ namespace muster::gossip {
 struct counters {
   std::uint64_t messages_received{0};
   std::uint64_t messages_dropped{0};       ///< messages that were malformed or came from a non-member
-  std::uint64_t origins_refused{0};        ///< parts of messages that were ignored: their origin is not a member
-  std::uint64_t operations_applied{0};     ///< operations of other origins, not counting full copies
-  std::uint64_t full_copies_installed{0};  ///< complete copies of another origin's registrations
+  std::uint64_t origins_refused{0};        ///< message parts that were ignored because they concern a non-member
+  std::uint64_t operations_applied{0};     ///< other nodes' additions and removals, not counting snapshots
+  std::uint64_t full_copies_installed{0};  ///< snapshots of other nodes' registrations that were installed
   std::uint64_t gaps_seen{0};              ///< updates that were not applied because earlier ones were missing
   std::uint64_t comparisons_begun{0};      ///< how often this node sent its `root_hash` to a peer
   std::uint64_t comparisons_different{0};  ///< how often a peer's root hash differed from this node's
@@ -31,7 +31,7 @@ struct counters {
   std::uint64_t registrations_left_out{0};
 };
 
-/// The local state of one origin's registrations.
+/// Describes this node's copy of the registrations of one node incarnation.
 struct origin_status {
   origin_id origin;
   gossip::version version;
@@ -118,7 +118,7 @@ class replicator {
   /// the job's next step; see `options::slice_registrations_max`.
   [[nodiscard]] bool has_slices() const noexcept;
   void do_slice(instant now);
-  /// True if this incarnation has been dropped, but `do_slice` has not removed all of its registrations yet.
+  /// True if `origin` is no longer in use, but `do_slice` has not removed all of its registrations yet.
   [[nodiscard]] bool is_dropping(const origin_id& origin) const;
 
   // --- reads, including changes that `poll_ready` has not reported yet ---
@@ -136,10 +136,10 @@ class replicator {
   /// Returns one `change` (an addition) for each visible registration.
   [[nodiscard]] std::vector<change> all_registrations() const;
   [[nodiscard]] std::optional<origin_status> status_of(const node_id& node) const;
-  /// Visits the known origins whose version is above 0.
+  /// Visits the known node incarnations that have ever made a registration (their version is above 0).
   void for_each_origin(const std::function<void(const origin_status&)>& visit) const;
-  /// A hash of the replicated state. It is equal on two nodes exactly when they know the same versions of the same
-  /// origins (barring hash collisions).
+  /// A hash of the replicated state. It is equal on two nodes exactly when they have the same version of every node's
+  /// registrations (barring hash collisions).
   [[nodiscard]] std::uint64_t root_hash() const noexcept;
   [[nodiscard]] gossip::counters counters() const;
 

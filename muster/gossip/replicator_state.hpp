@@ -70,8 +70,8 @@ class replicator::state {
   void handle_part(const origin_id& from, const origin_update& part, std::uint8_t hops, instant now);
   void install_snapshot(const origin_id& from, const origin_id& origin, const summary& snapshot_summary,
                         snapshot_content content, bool is_chunked, instant now);
-  /// Reports the outcome of storing an update or a snapshot in `table_` as an event, unless the outcome is `done`. Adds
-  /// the origin to `to_refetch_` if its copy here is incomplete and can be repaired.
+  /// Logs an event if storing an update or a snapshot had an outcome other than `done`. If the stored registrations of
+  /// `origin` are incomplete and can be repaired, schedules a new fetch in `to_refetch_`.
   void report_outcome(const origin_id& from, origin_record& origin, origin_table::outcome outcome, instant now);
   void push_own(ready& out);
   void relay(ready& out);
@@ -87,27 +87,30 @@ class replicator::state {
   void handle(const origin_id& from, const forgotten& message, instant now);
   void compare_with(const origin_id& peer);
   void send_digests(const origin_id& to, node_hash first, node_hash last, instant now);
-  /// Requests the origin's operations after `local_version`, unless a recent request is pending.
+  /// Asks `source` for the changes to the registrations of `origin` after `local_version`, unless a recent request is
+  /// pending.
   void request_operations(const origin_id& source, const origin_id& origin, version local_version, instant now);
-  /// If `peer_version` is newer than this node's copy, requests the missing operations from a trusted source.
+  /// Requests the missing changes if the peer `from` has a newer version of the registrations of `origin`. Asks `from`,
+  /// or `origin` itself if `options::taken_from` requires that.
   void request_if_newer(const origin_id& from, const origin_id& origin, version peer_version, instant now);
-  /// Helps a peer that is behind on `origin`, normally by calling `send_missing`. If this node is not a trusted source
-  /// for `origin`, it sends only the origin's version instead, so that the peer can request the operations itself.
+  /// Sends the peer `to` the changes that it lacks in the registrations of `origin`. If `options::taken_from` forbids
+  /// relaying them, sends only their version, so that the peer can request the changes itself.
   void offer(const origin_id& to, const origin_record& origin, version peer_version, std::size_t& budget_bytes,
              instant now);
-  /// Sends the operations after `peer_version`, or a snapshot, as far as `budget_bytes` allows.
+  /// Sends the peer `to` the changes of `origin` after `peer_version`, or a snapshot of its registrations, as far as
+  /// `budget_bytes` allows.
   void send_missing(const origin_id& to, const origin_record& origin, version peer_version, std::size_t& budget_bytes,
                     instant now);
   void send_answer(const origin_id& to, origin_update part, std::size_t part_bytes);
-  /// Requests a new snapshot of each origin in `to_refetch_`. Skips an origin while its registrations would exceed a
-  /// limit such as `options::registrations_max`, because the new copy would be incomplete too.
+  /// Requests a new snapshot of each node whose registrations are incomplete here. Skips a node while its registrations
+  /// would exceed a limit such as `options::registrations_max`, because the new copy would be incomplete too.
   void refetch_incomplete_copies(instant now);
 
   // admission.cpp: which updates are accepted
   //
-  /// Whether `origin` is a known peer. An origin with this node's name is passed to `check_own_identity`.
+  /// Returns whether `origin` is another member. If it has this node's name, also checks whether this node must rejoin.
   [[nodiscard]] bool check_is_known_peer(const origin_id& from, const origin_id& origin, version peer_version);
-  /// Whether `from` is a trusted source for this origin's registrations.
+  /// Whether `options::taken_from` lets this node accept the registrations of `origin` from the peer `from`.
   [[nodiscard]] bool is_trusted_source(const origin_id& from, const origin_id& origin) const {
     return options_.taken_from == news_source::any_member || from == origin;
   }
@@ -116,15 +119,16 @@ class replicator::state {
   /// never made.
   void check_own_identity(const origin_id& from, const origin_id& mentioned, version peer_version, bool is_forgotten);
   void supersede(const origin_id& older, const origin_id& newer, instant now);
-  /// Sends a `forgotten` message to each of `refused_members_`, or accepts the member if the refusal has expired.
+  /// Tells each removed member that is still reported as up to rejoin with a new incarnation. Accepts the member
+  /// instead if `forgotten_horizon` has passed.
   void remind_refused_members(instant now);
-  /// Removes `origin` from `refused_members_`.
+  /// Stops reminding the removed member `origin` to rejoin with a new incarnation.
   void remove_refused_member(const origin_id& origin);
   /// Drops the node's registrations, and pending transfers of them. Leaves `members_` unchanged.
   void drop_origin(const node_id& node);
   [[nodiscard]] bool is_self(const node_id& node) const noexcept { return node == self_.node; }
   [[nodiscard]] version version_of(const origin_id& origin) const;
-  /// Reports an event, at most once a minute per kind and origin.
+  /// Reports an event, at most once a minute per kind and node.
   void report(event_kind kind, const origin_id& origin, std::string text, instant now);
   void report_malformed(const origin_id& from, std::string_view text, instant now);
 
@@ -148,14 +152,14 @@ class replicator::state {
   /// `forgotten` message tells them to take a new incarnation. It is repeated at each gossip interval, because it may
   /// be lost, and two nodes that have removed each other exchange no other gossip.
   std::map<node_id, incarnation> refused_members_;
-  /// The expiry of the pending request for each origin.
+  /// For each node whose registrations have been requested, the time until which the request is not repeated.
   std::map<node_id, instant> request_deadlines_;
-  std::map<node_id, instant> to_refetch_;  ///< origins whose copy here is incomplete, and when to request a snapshot
+  std::map<node_id, instant> to_refetch_;  ///< nodes whose registrations are incomplete here, and when to refetch
   struct installation {
     origin_id source;
     bool asks_for_later_operations{false};
   };
-  std::map<node_id, installation> installations_;  ///< the snapshots that are being installed, by origin
+  std::map<node_id, installation> installations_;  ///< the snapshots that are being installed, by node
   std::map<std::pair<event_kind, node_id>, instant> reported_at_;
 
   // Output for the next `poll_ready`.
@@ -170,7 +174,7 @@ class replicator::state {
   };
   std::vector<own_operation> to_push_;
   std::vector<pending_relay> to_relay_;
-  std::map<origin_id, std::vector<want_line>> wants_;  ///< the requests of `request_operations`, by the peer to ask
+  std::map<origin_id, std::vector<want_line>> wants_;  ///< queued requests for missing changes, by the peer to ask
   std::vector<outgoing> outbox_;
   std::size_t appendable_answer_bytes_{0};  ///< size of `outbox_.back()` if `send_answer` may append to it, else 0
   std::optional<gossip::forgotten_self> forgotten_self_;  ///< set if this node needs a new incarnation

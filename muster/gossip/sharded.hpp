@@ -7,7 +7,7 @@
 namespace muster::gossip {
 
 /// A hash table that is split into shards, so that each rehash is short. Rehashing a million elements at once would
-/// delay the failure detector.
+/// block the node's actor, which also runs the failure detector.
 template <typename Table>
 class sharded {
  public:

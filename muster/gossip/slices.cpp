@@ -1,6 +1,6 @@
-// Three jobs take time in proportion to the number of an origin's registrations: dropping them, installing a snapshot,
-// and moving this node's registrations to a new incarnation. They run in bounded steps (*slices*), so that the caller
-// can handle other inputs in between.
+// Three jobs take time in proportion to the number of a node's registrations: dropping them, installing a snapshot, and
+// moving this node's registrations to a new incarnation. They run in bounded steps (*slices*), so that the caller can
+// handle other inputs in between.
 
 #include <algorithm>
 #include <limits>
@@ -26,8 +26,8 @@ void replicator::state::drop_some(origin_record& retired, std::size_t count_max)
   table_.drop_retired(retired, count_max, &moving);
   origin_record& own = *table_.find(self_.node);
   for (registration& moved : moving) {
-    // Add the registration under the new incarnation, unless other nodes' registrations have reached a shared limit in
-    // the meantime.
+    // Add the registration under the new incarnation. It is dropped if registrations that were added since the move
+    // began have used up a limit in `options`.
     if (table_.rejection_reason(own, moved.key.view(), moved.entry).empty()) {
       apply_own({std::move(moved), /*removes=*/false});
     }

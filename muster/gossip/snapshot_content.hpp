@@ -10,7 +10,7 @@
 namespace muster::gossip {
 
 /// The registrations of a received snapshot. They stay in their chunks, because concatenating or freeing a million
-/// registrations at once would delay the failure detector.
+/// registrations at once would block the node's actor, which also runs the failure detector.
 class snapshot_content {
  public:
   snapshot_content() = default;

@@ -45,9 +45,9 @@ class snapshot_receiver {
     origin_id source;
   };
 
-  /// Adds a chunk. The caller must check that this node needs the chunk's version. At most one transfer runs per
-  /// origin, and at most `transfers_max` in total; a chunk that would start a further one is ignored. But if a
-  /// transfer's sender sends a chunk of a newer version, the transfer restarts with that version.
+  /// Adds a chunk. The caller must check that this node needs the chunk's version. At most one transfer runs for each
+  /// node's registrations, and at most `transfers_max` in total; a chunk that would start a further one is ignored. But
+  /// if a transfer's sender sends a chunk of a newer version, the transfer restarts with that version.
   [[nodiscard]] add_result add(const origin_id& from, chunk chunk, instant now);
 
   [[nodiscard]] bool is_receiving(const node_id& node) const { return transfers_.contains(node); }

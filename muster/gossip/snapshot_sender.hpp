@@ -30,7 +30,7 @@ class snapshot_sender {
   [[nodiscard]] std::optional<chunk> chunk_of(const origin_id& origin, version snapshot_version, std::uint32_t index,
                                               instant now);
 
-  /// Drops the snapshots whose origin is any incarnation of `node`.
+  /// Drops the stored snapshots of the registrations of `node`, for all its incarnations.
   void drop(const node_id& node);
   /// Drops the snapshots ("frozen" copies of registrations) that have been unused for `options::frozen_timeout`.
   void expire(instant now);
@@ -50,7 +50,7 @@ class snapshot_sender {
   std::vector<stored_snapshot> snapshots_;
 };
 
-/// Estimates the encoded size of all registrations of the origin. Stops as soon as the sum exceeds `limit_bytes`.
+/// Estimates the encoded size of all registrations of `origin`. Stops as soon as the sum exceeds `limit_bytes`.
 [[nodiscard]] std::size_t snapshot_bytes(const origin_table& table, const origin_record& origin,
                                          std::size_t limit_bytes);
 

@@ -30,9 +30,10 @@ void replicator::state::handle(const origin_id& from, const update& update, inst
 }
 
 void replicator::state::handle_part(const origin_id& from, const origin_update& part, std::uint8_t hops, instant now) {
-  // Ignore updates about this node itself, and about origins that are not known members.
+  // Ignore updates about this node itself, and about node incarnations that are not known members.
   if (!check_is_known_peer(from, part.origin, part.after.version)) return;
-  // Ignore updates while a snapshot is being installed. `install_some` requests them afterwards.
+  // Ignore the update while a snapshot of the same node's registrations is being installed. `install_some` requests the
+  // missed changes afterwards.
   if (installations_.contains(part.origin.node)) return;
   const version local_version = version_of(part.origin);
   if (!is_trusted_source(from, part.origin)) {
@@ -74,8 +75,8 @@ void replicator::state::install_snapshot(const origin_id& from, const origin_id&
   if (snapshot_summary.version <= local_version && !replaces_incomplete_copy) return;
   if (record == nullptr) record = &table_.open(origin);
   snapshot_receiver_.drop(origin.node);
-  // The origin's registrations probably change while a large snapshot is sent and installed. So request the later
-  // operations afterwards.
+  // After installing a large snapshot, request the changes that follow it. The registrations have probably changed
+  // while the snapshot was sent and installed.
   const bool is_large = content.size() + record->stored.count > slice_size();
   installations_.emplace(origin.node, installation{from, /*asks_for_later_operations=*/is_chunked || is_large});
   table_.begin_install(*record, std::move(content), snapshot_summary);
@@ -157,7 +158,7 @@ void replicator::state::handle(const origin_id& from, const want_chunks& message
 }
 
 std::uint8_t replicator::state::hops_needed() const {
-  // Each hop multiplies the number of nodes reached. Three extra hops make up for relays to nodes already reached.
+  // Add three hops to the theoretical minimum, because some relayed messages go to nodes that already have the update.
   std::uint8_t hops = 3;
   for (std::size_t reached = options_.push_fan_out; reached < members_.up_count(); reached *= options_.relay_fan_out) {
     ++hops;
@@ -193,8 +194,8 @@ void replicator::state::relay(ready& out) {
   for (pending_relay& pending : std::exchange(to_relay_, {})) {
     std::vector<origin_id> to = members_.pick(options_.relay_fan_out, random_, pending.from, pending.part.origin);
     if (!to.empty()) {
-      // Clear `remaining` before relaying. Otherwise the receivers would ask this node for later operations that it may
-      // not have yet.
+      // Clear `remaining`, the number of further changes that can be requested, before relaying. Otherwise the
+      // receivers would ask this node for changes that it may not have yet.
       pending.part.remaining = 0;
       out.messages.push_back({std::move(to), update_of(std::move(pending.part), pending.hops)});
     }

@@ -11,8 +11,8 @@ constexpr std::uint8_t new_heading_bit = 0x20;
 constexpr std::uint8_t credit_bit = 0x40;
 constexpr std::uint8_t record_bit = 0x80;
 
-/// Hashes a heading to a cache slot. A collision only wastes space, so this hashes just the bytes that are most likely
-/// to differ.
+/// Hashes a message's receiver and type name to a cache slot. A collision only wastes space, so this hashes just the
+/// bytes that are most likely to differ.
 std::size_t slot_for(const heading& to) noexcept {
   std::size_t hash = to.incarnation + 3 * to.name.size();
   if (!to.path.empty()) hash += 4 * std::size_t{static_cast<std::uint8_t>(to.path.back())};

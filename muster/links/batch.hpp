@@ -15,7 +15,8 @@ namespace muster::links {
 
 inline constexpr std::size_t path_bytes_max = 4096;
 inline constexpr std::size_t name_bytes_max = 1024;
-/// How many headings (see `heading`) a batch caches, so that later messages can refer to them by slot number.
+/// How many message headers (receiver and type name) a batch caches, so that later messages can refer to them by slot
+/// number.
 inline constexpr std::size_t slot_count = 32;
 inline constexpr std::size_t batch_messages_max = 1024;
 /// A batch is full at this size. A message whose content is larger is sent in pieces.
@@ -37,8 +38,8 @@ struct message {
   byte_view record{};      ///< opaque metadata of a request or a trace; empty for other messages
 };
 
-/// Encodes messages as a *batch*. A repeated heading is replaced by its slot number. Each batch can be decoded on its
-/// own.
+/// Encodes messages as a *batch*. A repeated `heading` (receiver and type name) is replaced by its index in a small
+/// cache. Each batch can be decoded on its own.
 class batch_writer {
  public:
   /// Appends a message to the batch. Its path and type name must not exceed `path_bytes_max` and `name_bytes_max`.
@@ -53,7 +54,7 @@ class batch_writer {
   }
 
  private:
-  /// The position of a cached heading in `out_`. The name is stored after the path.
+  /// Where a cached receiver path and type name are in `out_`. The name is stored after the path.
   struct slot {
     std::uint64_t incarnation{0};
     std::uint32_t path_offset{0};
@@ -70,7 +71,7 @@ class batch_writer {
 
   bytes out_;
   std::size_t count_{0};
-  std::uint32_t used_slots_{0};  // one bit for each slot
+  std::uint32_t used_slots_{0};  // one bit for each cache slot, set if the slot is in use
   std::array<slot, slot_count> slots_{};
 };
 
@@ -80,7 +81,7 @@ class batch_reader {
   struct entry {
     message item;
     std::size_t slot{0};
-    bool is_new_heading{false};  ///< if false, the message reuses the heading that is cached in `slot`
+    bool is_new_heading{false};  ///< if false, the message reuses the receiver and type name cached in `slot`
   };
 
   explicit batch_reader(byte_view batch) noexcept : in_{batch} {}

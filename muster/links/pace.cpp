@@ -72,8 +72,8 @@ pace* pace_table::find(std::string_view path) {
 pace& pace_table::find_or_add(std::string_view path) {
   if (pace* const known = find(path)) return *known;
   if (paces_.size() >= paces_max) {
-    // The table is full. First evict the entries that are not waiting for credit, because an eviction forgets the
-    // backlog, and lets senders send that actor another full window.
+    // The table is full, so evict entries, starting with those that are not waiting for credit. Evicting a waiting
+    // entry is worse: it forgets the actor's unhandled messages, so senders could send another full window.
     boost::unordered::erase_if(paces_, [](const auto& entry) { return !entry.second.awaits_credit(); });
     if (paces_.size() > paces_max / 2) paces_.clear();
     backlog_bytes_ = 0;

@@ -19,10 +19,10 @@ namespace muster::links {
 /// How much a node has sent to one remote actor, for flow control. The node sends this as a *mark*, which follows the
 /// messages through the actor's mailbox. The other node then returns it as *credit*.
 struct progress {
-  std::uint64_t pace{0};  ///< distinguishes this `pace` from earlier ones for the same path
+  std::uint64_t pace{0};  ///< identifies the sender's flow control state, so that credit for an older one is ignored
   std::uint64_t count{0};
   std::uint64_t size_bytes{0};
-  std::uint64_t capacity{0};  ///< set in credit: the capacity of the actor's mailbox, or 0 if it has none
+  std::uint64_t capacity{0};  ///< set only in the reply: the capacity of the actor's mailbox, or 0 if it has none
 
   friend bool operator==(const progress&, const progress&) = default;
 };
@@ -36,7 +36,7 @@ class pace {
  public:
   static constexpr std::uint64_t count_max = 4096;
   static constexpr std::uint64_t bytes_max = std::uint64_t{4} * 1024 * 1024;
-  /// The size of the window until the first credit reports the mailbox's capacity.
+  /// The flow control window, in messages, until the receiver has reported its mailbox's capacity.
   static constexpr std::uint64_t first_count_max = 1024;
   /// How many messages beyond the window the receiver still accepts into a full mailbox. This margin is needed because
   /// `has_room` reserves nothing, so several senders may see the same free space at once.
@@ -68,8 +68,8 @@ class pace {
   progress marked_;
   progress handled_;
   std::uint64_t window_{first_count_max};
-  /// Messages have credit until `sent_.count` reaches this limit. The limit never falls, because `has_room` may have
-  /// returned true to a sender just before the window shrank.
+  /// While `sent_.count` is below this limit, even a full mailbox accepts the next message. The limit never falls,
+  /// because `has_room` may have returned true to a sender just before the window shrank.
   std::uint64_t credit_end_{first_count_max + spare_count};
   std::optional<instant> waits_since_;
 };
@@ -87,7 +87,8 @@ class pace_table {
     backlog_bytes_ = 0;
   }
 
-  /// These two functions forward to `target`, which must be in this table, and update `backlog_bytes`.
+  /// These two functions record a sent message or received credit in `target`, and update `backlog_bytes`. `target`
+  /// must be in this table.
   [[nodiscard]] std::optional<progress> handle_sent(pace& target, std::size_t size_bytes) noexcept;
   void handle_credit(pace& target, const progress& credit) noexcept;
   /// The estimated memory of the unhandled messages to all actors in this table. A message counts as unhandled until

@@ -28,10 +28,11 @@ struct refusal {
 /// Acknowledges the packets of the opposite direction. It includes the refusals, so that a sender never learns that a
 /// packet has arrived without also learning which of its messages were refused.
 struct acknowledgement {
-  std::uint64_t epoch{0};         ///< the epoch of the acknowledged packets; 0 if no packet has arrived
-  std::uint64_t next{0};          ///< all packets before this one have been processed
-  std::uint64_t gap_in_round{0};  ///< the `packet::round` in which the receiver found a packet missing, or 0
-  bool is_forgotten{false};       ///< the receiver has lost its state, and no longer knows what it acknowledged
+  std::uint64_t epoch{0};  ///< the epoch of the acknowledged packets; 0 if no packet has arrived
+  std::uint64_t next{0};   ///< all packets before this one have been processed
+  /// If a packet is missing: the retransmission round in which that was noticed; else 0.
+  std::uint64_t gap_in_round{0};
+  bool is_forgotten{false};  ///< the receiver has lost its state, and no longer knows what it acknowledged
   std::vector<refusal> refusals{};
 
   friend bool operator==(const acknowledgement&, const acknowledgement&) = default;
@@ -50,7 +51,7 @@ struct packet {
   body_kind kind{body_kind::none};
   byte_view body{};
   acknowledgement ack{};
-  bool has_records{false};  ///< both ends support `message::record`
+  bool has_records{false};  ///< both nodes support request and trace metadata (`message::record`)
 };
 
 void encode(const packet& content, byte_writer& out);

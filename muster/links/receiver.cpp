@@ -13,10 +13,11 @@ namespace {
 constexpr std::size_t packet_bytes_min = 512;
 constexpr std::size_t unacknowledged_bytes_max = std::size_t{64} * 1024;
 constexpr std::size_t early_bytes_max = std::size_t{1024} * 1024;
-/// Limits the refusals in one acknowledgement, so that it fits into any frame. Once the limit is reached, the next
-/// packet with refusals and all later packets are left for a later acknowledgement.
+/// Limits the reports of rejected messages in one acknowledgement, so that it fits into any frame. At the limit, the
+/// acknowledgement stops before the next packet with rejected messages, and a later one covers the rest.
 constexpr std::size_t refusals_per_ack = 256;
-/// The receiver stops accepting packets while it holds this many refusals that the sender has not confirmed.
+/// The receiver stops accepting packets while it holds this many reports of rejected messages that the sender has not
+/// confirmed.
 constexpr std::size_t refusals_max = 65'536;
 
 std::size_t cost_of(byte_view body) noexcept { return std::max(body.size(), packet_bytes_min); }
@@ -41,7 +42,8 @@ std::optional<byte_view> receiver::handle_packet(const packet& arrived) {
   }
   const bool is_probe = arrived.kind == body_kind::none && arrived.wants_ack;
   if (std::erase_if(refusals_, [&](const refusal& known) { return known.packet < arrived.oldest; }) != 0) {
-    // Send another acknowledgement if refusals remain, because they may not have fitted into the last one.
+    // Send another acknowledgement if reports of rejected messages remain, because they may not have fitted into the
+    // last one.
     must_acknowledge_ = must_acknowledge_ || !refusals_.empty();
   }
   // Never acknowledge a bare acknowledgement, or the exchange would go on forever.

@@ -25,7 +25,8 @@ class receiver {
   explicit receiver(std::size_t batch_bytes_max) noexcept : batch_bytes_max_{batch_bytes_max} {}
 
   [[nodiscard]] std::optional<byte_view> handle_packet(const packet& arrived);
-  /// Call this after delivering a batch. Returns the next batch, if any. `refusal::packet` need not be set.
+  /// Reports that a batch has been delivered, except for the messages in `refusals`, whose `packet` field need not be
+  /// set. Returns the next batch, if any.
   [[nodiscard]] std::optional<byte_view> handle_delivered(const std::vector<refusal>& refusals);
   /// Makes a delayed acknowledgement due, so that it no longer waits to be piggybacked on an outgoing packet.
   void handle_tick() noexcept { must_acknowledge_ = owes_ack(); }
@@ -60,7 +61,7 @@ class receiver {
   std::size_t current_bytes_{0};
   bytes pieces_;
   bool has_too_many_pieces_{false};
-  std::vector<refusal> refusals_;  // the refusals that the sender has not confirmed yet, in order
+  std::vector<refusal> refusals_;  // rejected messages to report until the sender confirms them, in order
 
   std::uint64_t gap_in_round_{0};
   std::uint64_t gap_end_{0};

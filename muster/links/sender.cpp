@@ -27,7 +27,7 @@ void sender::seal() {
 }
 
 void sender::queue_piece(instant now) {
-  seal();  // queue the open batch first, so that a large message does not overtake earlier ones
+  seal();  // queue the partly filled batch first, so that a large message does not overtake earlier ones
   auto [content, whole] = bulk_.take_piece(bulk_window::piece_bytes);
   window_.handle_queued(content.size(), now);
   const body_kind kind = whole.count != 0 ? body_kind::last_piece : body_kind::piece;
@@ -51,7 +51,8 @@ std::optional<packet> sender::poll_packet(instant now) {
   packet out = empty_packet();
   if (may_send()) {
     if (!bulk_.empty() && window_.is_open()) queue_piece(now);
-    // Seal the open batch only when no other packet waits, so that it collects as many messages as possible.
+    // Turn the partly filled batch into a packet only when no other packet waits, so that it collects as many messages
+    // as possible.
     if (!has_unsent()) seal();
   }
   if (may_send() && has_unsent()) {
@@ -59,7 +60,8 @@ std::optional<packet> sender::poll_packet(instant now) {
     held.sent_at = now;
     out.kind = held.kind;
     out.body = held.body();
-    // Request an immediate acknowledgement for a piece, because `window_` measures the round-trip time.
+    // Request an immediate acknowledgement for a piece of a large message, because the congestion window needs the
+    // round-trip time.
     out.wants_ack = held.kind != body_kind::batch;
     if (next_ == never_sent_) bytes_in_flight_ += out.body.size();
     never_sent_ = std::max(never_sent_, ++next_);
@@ -91,7 +93,8 @@ void sender::handle_ack(const acknowledgement& ack, instant now) {
     release_oldest(std::move(refusals), now);
   }
   owes_oldest_ = owes_oldest_ || !ack.refusals.empty();
-  // Retransmit only for a gap in the current round. A gap in an earlier round has already caused a retransmission.
+  // Retransmit the unacknowledged packets if the receiver reports a missing one. Ignore a report from before the last
+  // retransmission (an earlier `round_`), which has already been acted on.
   if (ack.gap_in_round == round_) {
     ++round_;
     next_ = oldest_;

@@ -61,7 +61,8 @@ class sender {
   /// Stops trying to deliver the unacknowledged messages, and moves them to the list that `take_losses` returns. If
   /// such a message still arrives after a later message, the receiver drops it.
   void give_up();
-  /// Removes `message::record` from all held messages. Call it only before any of them has been sent.
+  /// Strips the request and trace metadata (`message::record`) from all queued messages. Call it only before any of
+  /// them has been sent.
   void drop_records();
 
   /// The next packet to send, without its `ack`. Its body is valid until the next call of any other function.
@@ -82,7 +83,7 @@ class sender {
   struct held_packet {
     body_kind kind{};
     bytes piece{};
-    bulk_queue::batch whole{};  ///< the complete batch; of a batch in pieces, only the last piece holds it
+    bulk_queue::batch whole{};  ///< the complete batch; if it is split into pieces, only the last has it
     instant sent_at{};
 
     [[nodiscard]] byte_view body() const noexcept { return kind == body_kind::batch ? whole.content : piece; }
@@ -117,12 +118,13 @@ class sender {
   std::size_t lost_bytes_{0};  // the part of `held_bytes_` that is in `losses_`
   std::size_t lost_count_{0};
 
-  std::optional<instant> waits_since_;  // the time of the first tick since the last progress
+  std::optional<instant> waits_since_;  // start of the timeout: the first tick after the last progress
   instant probe_at_{};
-  bool has_probed_{false};  // a probe was requested since the last progress
+  bool has_probed_{false};  // a probe has been scheduled since a packet was last acknowledged
   bool suspects_loss_{false};
   bool owes_probe_{false};
-  bool owes_oldest_{false};  // `oldest_` must be sent, so that the receiver can drop its old refusals
+  // The receiver must be sent `oldest_`, so that it can stop reporting the rejected messages of earlier packets.
+  bool owes_oldest_{false};
 };
 
 }  // namespace muster::links

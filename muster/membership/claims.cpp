@@ -12,7 +12,8 @@ namespace muster::membership {
 
 namespace {
 
-/// Decides which of two members with the same name or address wins. Every process gets the same result.
+/// Returns true if the left member wins a conflict with `right` over a name or an address. The higher incarnation wins,
+/// and then the greater name, so every process gets the same result.
 bool is_later(incarnation left, std::string_view left_name, const member& right) {
   return left != right.incarnation ? left > right.incarnation : left_name > right.name;
 }
@@ -55,7 +56,8 @@ participant::protocol::merge_result participant::protocol::merge_about_self(cons
   if (phase_ == phase::leaving) return {};
   if (claim.state == claim_state::alive) {
     if (claim.counter > counter) {
-      // Only this process should raise its own refutation counter. If a higher one circulates anyway, adopt it.
+      // Adopt the higher counter (SWIM's incarnation number) that peers report for this process. This is unusual,
+      // because only this process should raise its counter.
       table_.set(member_table::self, claim_state::alive, claim.counter);
     }
     return {};
@@ -83,9 +85,9 @@ void participant::protocol::refute(std::uint32_t counter) {
 
 void participant::protocol::merge_final(const claim& claim, claim_source source) {
   if (const slot index = table_.find(claim.name, claim.incarnation); index != none) {
-    // After a long network split, the other side's member table lists the members of this side as removed. So accept a
-    // removal from a peer's table only if the member is unreachable here too. If a reachable member has to rejoin, the
-    // other side tells it directly.
+    // Accept a removal that comes from a peer's member table only if the member is unreachable here too. After a long
+    // partition, the other side's table lists this side's healthy members as removed. If one of them has to rejoin, the
+    // other side notifies it directly.
     if (source == claim_source::news || claim.state == claim_state::left ||
         table_.at(index).state == claim_state::unreachable) {
       remove(index, claim.state);
@@ -113,7 +115,7 @@ void participant::protocol::merge_about_member(slot index, const claim& claim, c
   if (claim.counter < entry.counter || (claim.counter == entry.counter && claim.state < entry.state)) {
     if (majority_lease_ && source == claim_source::news && claim.state == claim_state::unreachable) {
       // The sender's claim that the member is unreachable is outdated, so gossip the newer state. Otherwise the sender
-      // may conclude that the member has stopped serving, and take over its work, such as a singleton.
+      // may conclude that the member has stopped, and take over its work, such as a singleton.
       announce(index);
     }
     return;
@@ -128,8 +130,8 @@ void participant::protocol::merge_about_member(slot index, const claim& claim, c
         if (!is_newer && entry.state == claim_state::alive) {
           probes_.challenge(entry.member, now_);
         } else if (is_newer) {
-          // Accept the higher counter, but not the suspicion: suspicions are taken only from gossip, not from a peer's
-          // table.
+          // Adopt the member's higher refutation counter, but do not suspect the member. A peer's table may be out of
+          // date, so suspicions are accepted only from gossip.
           set_alive(index, claim.counter);
         }
       } else if (!is_newer && entry.state == claim_state::suspect) {
@@ -142,8 +144,9 @@ void participant::protocol::merge_about_member(slot index, const claim& claim, c
       }
       break;
     case claim_state::unreachable:
-      // After a split, the other side's member table lists the members of this side as unreachable. Accepting such
-      // claims would make healthy members flap. So if the member is alive in our table, ask it to refute the claim.
+      // If a peer's table calls a member unreachable that is alive in ours, probe the member instead of accepting the
+      // claim. After a partition, the other side lists all members of this side as unreachable, and accepting that
+      // would make healthy members flap.
       if (source != claim_source::news && !is_newer && entry.state == claim_state::alive) {
         probes_.challenge(entry.member, now_);
       } else if (is_newer || entry.state != claim_state::unreachable) {
@@ -165,13 +168,14 @@ void participant::protocol::merge_about_unknown(const claim& claim, claim_source
     if (holder == none) continue;
     const member& current = *table_.at(holder).member;
     if (!is_later(claim.incarnation, claim.name, current)) {
-      // The claim is stale: a later incarnation already holds this name or address.
+      // A later incarnation already holds this name or address, so record the claimed incarnation as removed.
       departed_.add(to_member(claim), claim_state::removed, now_ + options_.removed_horizon);
       return;
     }
   }
-  // The claim's name and address may belong to two different members. Check first whether one of them is this process.
-  // If so, this process ends or rejoins, and the other member must stay in the table.
+  // The new member replaces up to two members: the one with its name and the one with its address. Check first whether
+  // either is this process. If so, this process ends its membership or rejoins, and the other member must stay in the
+  // table.
   for (const slot holder : {same_name, same_address}) {
     if (holder == member_table::self && replace_holder(holder, claim)) return;
   }
@@ -198,8 +202,8 @@ bool participant::protocol::replace_holder(slot holder, const claim& successor) 
     end();
     return true;
   }
-  // The claim names our own address, where no other process can be alive. So it is about a process that ran here
-  // earlier, and that got a higher incarnation because its clock was ahead.
+  // Rejoin with a higher incarnation than the claimed one. The claim names our own address, so it must be about an
+  // earlier process here, which got a higher incarnation because the clock was ahead.
   request_rejoin(successor.incarnation, /*invited_by=*/{},
                  "other members remember a later incarnation at the address of this process");
   return true;
@@ -233,7 +237,7 @@ void participant::protocol::set_alive(slot index, std::uint32_t counter) {
   if (was_unreachable) {
     if (majority_lease_) majority_lease_->set_reachable(index, now_with_pauses_);
     mark_changed();
-    // If `out_.silenced` still holds an unsent report that this member has stopped serving, withdraw it.
+    // The member is reachable again, so withdraw any pending report that its work may be taken over.
     std::erase(out_.silenced, table_.at(index).member);
     emit(event_kind::reachable, table_.at(index).member);
     probes_.add_to_ring(index);
@@ -263,9 +267,8 @@ void participant::protocol::set_suspect(slot index, std::uint32_t counter, incar
 }
 
 void participant::protocol::set_unreachable(slot index, std::uint32_t counter, bool should_announce) {
-  // The members may have voted that this member is *silenced*: it has stopped serving, and others may take over its
-  // work. A higher counter shows that another member has reached it since then, so those votes are invalid. Setting the
-  // member alive for a moment discards them.
+  // Discard any votes that allowed this member's work to be taken over, by marking the member alive for a moment. Its
+  // refutation counter has risen, so another member has reached it since those votes were cast.
   if (majority_lease_ && counter != table_.at(index).counter &&
       majority_lease_->votes().has_silenced(*table_.at(index).member)) {
     set_alive(index, counter);

@@ -29,8 +29,8 @@ void participant::protocol::send_removed_notice(departed::record& target, std::s
                      .successor = {},
                      .successor_name = {},
                      .successor_address = {}};
-  // Look for the target's successor: a member with a later incarnation that has taken the target's name or address.
-  // To rejoin, the target must choose an incarnation above the successor's.
+  // Name the member, if any, that has taken the target's name or address with a later incarnation. The target needs it,
+  // because it can rejoin only with an incarnation above that member's.
   const auto is_later = [&](slot index) {
     return index != none && table_.at(index).member->incarnation > target.member->incarnation;
   };
@@ -62,9 +62,9 @@ void participant::protocol::handle_removed_notice(const message& message, const 
     const bool has_never_been_member =
         options_.has_just_started && options_.invited_by.empty() && !was_treated_as_member_;
     if (notice.successor_name == self_->name && notice.successor_address != self_->address && has_never_been_member) {
-      // Another member has our name and a higher incarnation. But incarnations come from the clock, and this process
-      // has only just started. So that member is most likely an earlier run of this process, from before the clock was
-      // set back. Replace it. If it is still alive, its peers will tell it that it has been replaced.
+      // Replace the member that has our name and a higher incarnation. This process has only just started, so that
+      // member is most likely an earlier run of it, from before the clock was set back. If that member is still alive,
+      // its peers notify it that it has been replaced.
       request_rejoin(
           notice.successor, notice.sender.address,
           fmt::format("a process named '{}' at {} has a later incarnation, but this process has just started "
@@ -154,14 +154,14 @@ void participant::protocol::handle_leave(instant now) {
   }
   announce_departure(self_, claim_state::left);
 
-  // A process that has not answered our `hello` yet may still add us as a member. So notify it that we have left. That
-  // notice follows the `hello` on the same connection.
+  // Send our leave notice also to the processes that have not answered our `hello`, because they may still add us as a
+  // member. The notice uses the same connection, so it arrives after the `hello`.
   const auto called = seeds_.contacted_non_members();
   const message farewell{
       .from = header_to(incarnation{}), .body = gossip{}, .news = {final_claim(*self_, claim_state::left)}};
   for (const std::string& address : called) post(/*to=*/nullptr, address, traffic::bulk, encode(farewell));
-  // The pinged members may be about to leave too, and would then not gossip our leave. So in a small cluster, tell
-  // every member directly.
+  // In a small cluster, notify every member of our leave directly. The few members that we ask to confirm it may be
+  // about to leave too, and would then not gossip it.
   table_.for_each([&](slot index) {
     if (index == member_table::self || table_.size() > farewells_max || !is_eligible(index)) return;
     send(table_.at(index).member, gossip{}, traffic::gossip, farewell.news.front());

@@ -6,7 +6,7 @@ namespace muster::membership {
 namespace {
 
 constexpr duration seed_call_interval = std::chrono::milliseconds{200};
-/// About this many members contact the lost seeds in each interval, however large the cluster is.
+/// About how many members try to contact the unreachable seeds in each interval, however large the cluster is.
 constexpr std::size_t seed_callers = 4;
 
 }  // namespace
@@ -20,8 +20,8 @@ void lost_seeds::handle_own_hello(const std::string& address) {
   if (found != seeds_.end() && found->second.member_address == address) found->second = {};
 }
 
-// A seed counts as lost as soon as its connection breaks, without waiting for the failure detector. That could take
-// seconds, because a restarted seed on the same port silently ignores the probes for its old incarnation.
+// Starts contacting a seed again as soon as its connection breaks. Waiting for the failure detector could take seconds,
+// because a restarted seed on the same port silently ignores the probes for its old incarnation.
 void lost_seeds::handle_connection_lost(std::string_view member_address, instant now) {
   for (auto& [address, answer] : seeds_) answer.has_lost_connection |= answer.member_address == member_address;
   review(now);

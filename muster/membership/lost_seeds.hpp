@@ -15,7 +15,8 @@ namespace muster::membership {
 /// knows no member, and acts as a cluster of one until a member contacts it.
 class lost_seeds {
  public:
-  /// How long an unanswered hello to a lost seed counts towards the limit of pending hellos.
+  /// How long an unanswered `hello` to a seed that is not a reachable member counts towards the limit of pending
+  /// hellos.
   static constexpr duration call_lifetime = std::chrono::seconds{2};
 
   explicit lost_seeds(const member_table& table) : table_{table} {}
@@ -28,8 +29,8 @@ class lost_seeds {
   /// is an alias. `member_address` is empty if the answer was a refusal.
   void handle_answer(const std::string& address, std::string_view member_address);
   void handle_connection_lost(std::string_view member_address, instant now);
-  /// Schedules hellos if any seed is lost. Call it when this process has joined, and when a member has become
-  /// unreachable, has left or was removed.
+  /// Schedules hellos if any seed is not a reachable member. Call it when this process has joined, and when a member
+  /// has become unreachable, has left or was removed.
   void review(instant now);
 
   [[nodiscard]] instant next_deadline() const noexcept { return next_call_; }
@@ -38,8 +39,8 @@ class lost_seeds {
 
  private:
   struct last_answer {
-    std::string member_address{};     ///< the member that answered; initially the seed's address
-    bool has_lost_connection{false};  ///< the connection to that member has broken since its answer
+    std::string member_address{};     ///< address of the member that answered; initially the seed's
+    bool has_lost_connection{false};  ///< the connection to `member_address` has broken since it answered
   };
 
   [[nodiscard]] std::vector<std::string> addresses() const;

@@ -39,8 +39,8 @@ bool majority_lease::is_majority(voter_set electorate, const Agrees& agrees, tie
     }
   };
   for (const auto& [index, entry] : voters_) {
-    // A participant that is a newcomer cannot be sure which members are established. To be safe, it counts every member
-    // that disagrees, even when `electorate` is only the established members.
+    // If this process has joined only recently, count every member that disagrees, even if `electorate` is only the
+    // established (long-standing) members. A new process cannot be sure which members those are.
     const bool is_in_favour = agrees(entry);
     if (!entry.is_stopped &&
         (electorate == voter_set::all || entry.is_established || (!is_self_established_ && !is_in_favour))) {
@@ -58,7 +58,8 @@ bool majority_lease::is_majority(voter_set electorate, const Agrees& agrees, tie
 template <typename Agrees>
 bool majority_lease::is_backed_by_established(const Agrees& agrees) const {
   if (is_self_established_) return false;
-  std::size_t votes_for = 0;  // our own vote is left out, because a newcomer on each side could break a tie
+  // Leave out our own vote. Otherwise a new member on each side of an even split would give both sides a majority.
+  std::size_t votes_for = 0;
   std::size_t votes_against = absent_voters_.size();
   for (const auto& [index, entry] : voters_) {
     if (entry.is_stopped) continue;
@@ -79,9 +80,9 @@ bool majority_lease::is_majority(const Agrees& agrees) const {
   // members (like Raft's joint consensus: Ongaro, Ousterhout, USENIX ATC 2014, section 6). If no member is known to be
   // established, for example when all start together, every vote is required.
   if (knows_established()) {
-    // Suppose that a partition splits the established members in half. A newcomer still serves, because it counts its
-    // own vote too. The established members on its side remain tied, and nothing else can break the tie once the other
-    // half has been removed. So they then win the tie if a newcomer agrees with them.
+    // Let the established (long-standing) members win a tie if a newly joined member agrees with them. This matters
+    // when a partition has split them in half, and the other half has been removed. The new member then keeps working,
+    // because it counts its own vote too, but the established members on its side would stay tied forever.
     const bool follows_newcomer =
         is_self_established_ && !absent_voters_.empty() && std::ranges::any_of(voters_, [&](const auto& entry) {
           return !entry.second.is_established && entry.second.has_answered && agrees(entry.second);
@@ -89,8 +90,9 @@ bool majority_lease::is_majority(const Agrees& agrees) const {
     return is_majority(voter_set::established, agrees, follows_newcomer ? tie_break::wins : own_tie_break()) &&
            is_majority(voter_set::all, agrees, own_tie_break());
   }
-  // All established members may have been removed before this participant met them, so it can never outvote them. In
-  // that case, the members that have answered must outnumber the removed ones.
+  // If long-standing members were removed but may still be running, the members that have answered must outnumber them.
+  // This covers members that were removed before this process met them, which `vote_ledger` can never prove to have
+  // stopped.
   const auto answering_count = std::ranges::count_if(
       voters_, [](const auto& entry) { return entry.second.has_answered && !entry.second.is_stopped; });
   if (!absent_voters_.empty() && std::cmp_less_equal(answering_count, absent_voters_.size())) return false;
@@ -135,22 +137,22 @@ void majority_lease::add(slot index, const member_ptr& member, instant now) {
   const auto matches = [&](const absent_voter& absentee) {
     return absentee.name == member->name || (absentee.has_answered && absentee.address == member->address);
   };
-  // A participant that was alone becomes a newcomer again when it meets a member, because it cannot know which of the
+  // A process that was alone counts as newly joined again when it meets a member, because it cannot know which of the
   // two is joining the other's cluster.
   is_self_established_ = is_self_established_ && !voters_.empty();
   // Stop counting a removed member as a vote against us if the new member has taken its name, or the address at which
   // it used to answer. Either shows that the old process has exited.
   std::erase_if(absent_voters_, matches);
   votes_.add(member, now);
-  // `votes_` keeps a separate count of votes between us and each other member Y. In that count, the new member can vote
-  // in our favour only once Y knows the new member. Our pings tell the others about it, so ping them all soon.
+  // Ping all members soon, so that they learn of the new member. Its vote counts for us in a conflict with another
+  // member only once that member knows it; see `vote_ledger`.
   for (auto& [other, peer] : voters_) peer.due_at = std::min(peer.due_at, now + retry_interval());
   voter& voter = voters_[index];
   voter = {};
   voter.member = member;
   voter.added_at = now;
   voter.is_established = !is_self_established_ && started_long_before_us(*member);
-  // Assume that the new member supports us for the next third of a lease. That leaves time for its first answer.
+  // Count the new member as voting for us until it has had time to answer a ping: for a third of `lease_`.
   voter.supported_at = now - lease_ * 2 / 3;
   may_have_majority_ = true;
 }
@@ -174,13 +176,13 @@ void majority_lease::remove(slot index, bool has_left, instant now) {
 void majority_lease::set_unreachable(slot index, instant now) {
   voter& voter = voters_.at(index);
   if (voter.added_at == now) {
-    // The member is unreachable from the start, so cancel the support that `add` assumed.
+    // The member is unreachable from the start, so cancel the provisional vote for us that `add` recorded.
     voter.supported_at = instant::min();
   }
   voter.unreachable_since = now;
   votes_.set_unreachable(*voter.member, now);
   voter.is_silenced = false;
-  // Ping the others immediately, so that they stop supporting the unreachable member.
+  // Ping the other members immediately, so that they learn that this member is unreachable and stop voting for it.
   for (auto& [other, peer] : voters_) {
     peer.due_at = now;
   }
@@ -246,17 +248,17 @@ void majority_lease::handle_answer(slot from, std::uint64_t sequence, bool calls
 // --- decisions ---
 
 instant majority_lease::established_at() const {
-  // Use only the join times of current members. Otherwise a series of short-lived members would keep restarting the
-  // wait, and no member would ever become established.
+  // Measure the stable period from the latest join of a current member. If departed members counted too, a series of
+  // short-lived members would restart the period forever.
   instant since = stable_since_;
   for (const auto& [index, entry] : voters_) since = std::max(since, entry.added_at);
   return since + majority_delay_;
 }
 
 void majority_lease::end_waiting_periods(instant now) {
-  // After rejoining (`former_size_` is not 0), a member supports no one until it gets support itself. If all members
-  // rejoined, they would wait for each other forever. So a member also stops waiting when it reaches more than half of
-  // `former_size_` members, itself included.
+  // End the wait after a rejoin once this process reaches more than half of its old cluster (`former_size_`), itself
+  // included. The wait normally ends with another member's vote. But a waiting member does not vote, so if all members
+  // rejoined, they would wait for each other forever.
   const auto is_responding = [](const auto& entry) {
     return entry.second.has_answered && !entry.second.unreachable_since;
   };
@@ -297,7 +299,8 @@ majority_lease::changes majority_lease::update(instant now) {
     serves_ = serves;
     out.serves = serves;
     for (auto& [index, entry] : voters_) {
-      // Whenever `serves` changes, the driver forgets which members were silenced, so they must be reported again.
+      // Report again which members' work may be taken over, because the caller forgets these reports whenever `serves`
+      // changes.
       entry.is_silenced = false;
       if (!serves) entry.due_at = now;
     }

@@ -37,48 +37,50 @@ class majority_lease {
 
   void add(slot index, const member_ptr& member, instant now);
   void remove(slot index, bool has_left, instant now);
-  /// Call this when a member becomes unreachable, and again whenever its `claim::counter` rises, which means that
-  /// another member has reached it meanwhile.
+  /// Records that a member has become unreachable. Call it again whenever the member's refutation counter rises,
+  /// because another member must then have reached it, and the unreachable period starts anew.
   void set_unreachable(slot index, instant now);
   void set_reachable(slot index, instant now);
-  /// Call this when the member's host refuses a connection, which shows that the process has exited.
+  /// Records that the member's host has refused a connection, which shows that the process has exited.
   ///
-  /// A refusal within one lease after `add` is not enough, because the connection attempt may date from before the
-  /// member started. When that lease has passed, `update` asks for one more probe. If that probe is refused too, no
-  /// relay has to confirm the refusal.
+  /// A refusal within one lease (half of `majority_delay`) after `add` is no proof, because the connection attempt may
+  /// date from before the member started. After that time, `update` requests one more probe. If that probe is refused
+  /// too, no other member has to confirm the refusal.
   void set_stopped(slot index, instant now);
   /// Whether a refused connection proves that the member's process has exited. It does only if the member has answered
-  /// at this address before, either to this participant or to a relay that has confirmed the refusal. Otherwise the
+  /// at this address before, either to this process or to a member whose indirect probe was refused too. Otherwise the
   /// address may lead to a different machine when it is used from this host.
   [[nodiscard]] bool trusts_refusal(slot index) const {
     return voters_.at(index).has_answered || voters_.at(index).has_refused;
   }
-  /// Whether a refused connection to the member is still worth reporting. False if another call of `set_stopped` would
-  /// change nothing.
+  /// Whether a refused connection to the member should be passed to `set_stopped`. False if one is already recorded.
   [[nodiscard]] bool wants_refusal(slot index) const {
     return !voters_.at(index).is_stopped && !voters_.at(index).has_refused_early;
   }
   [[nodiscard]] bool is_stopped(slot index) const { return voters_.at(index).is_stopped; }
-  /// Records that a connection to the member was refused, regardless of `trusts_refusal`.
+  /// Records that a connection to the member was refused, even if that does not prove that its process has exited.
   void handle_closed_port(slot index) { voters_.at(index).has_closed_port = true; }
   /// Whether to ignore the member when deciding which side of a partition must leave the cluster. That is the case if
   /// its process has exited, or has probably exited while joining: it started after this participant, has never
-  /// answered, and its port is closed. Without proof of its exit, the member still counts as a vote against serving
+  /// answered, and its port is closed. Without proof of its exit, the member still counts as a vote against this side
   /// until it is removed.
   [[nodiscard]] bool is_on_no_side(slot index) const;
   /// Whether `update` has reported the member as silenced (certain to have stopped serving), and that report is still
   /// valid.
   [[nodiscard]] bool is_silenced(slot index) const { return voters_.at(index).is_silenced; }
 
-  /// Whether this participant is established, that is, no longer a newcomer; see `voter::is_established`.
+  /// Whether this process is *established*: it has seen the cluster stable for `majority_delay`, and so no longer
+  /// counts as newly joined.
   [[nodiscard]] bool is_self_established() const noexcept { return is_self_established_; }
-  /// Records that the member has reported itself as established.
+  /// Records that the member reports itself as established: it has seen the cluster stable for `majority_delay`.
   void set_says_established(slot index) { voters_.at(index).says_established = true; }
 
   [[nodiscard]] vote_ledger& votes() noexcept { return votes_; }
-  /// Whether this participant may vote, in its answer to `asker`, that `asker` may keep serving.
+  /// Whether this process may answer a ping from `asker` with a vote that `asker` may keep working. It may not while it
+  /// lacks a majority itself, or shortly after `asker` was unreachable for a long time.
   [[nodiscard]] bool may_support(const member& asker, instant now) const;
-  /// The number of members to pass as `options::former_size` when this process rejoins as a new incarnation.
+  /// Returns the cluster's size, without the members that have exited. A rejoining process passes it as
+  /// `options::former_size`, so that it can recognize a majority of its old cluster.
   [[nodiscard]] std::size_t size_to_remember() const;
 
   struct vote_request {
@@ -88,7 +90,8 @@ class majority_lease {
     bool is_partial{false};                            ///< some `statements` did not fit into the ping
     std::vector<vote_ledger::statement> statements{};  ///< what the ping says about other members
   };
-  /// The members to ask for their vote now. Call `record_request` for each.
+  /// Returns the members that are due for a ping, whose answer renews their vote for this process. Call
+  /// `record_request` for each.
   [[nodiscard]] std::vector<slot> due(instant now) const;
   void record_request(slot index, vote_request request);
   void handle_answer(slot from, std::uint64_t sequence, bool calls_us_unreachable, instant now);
@@ -100,14 +103,16 @@ class majority_lease {
     /// removed member may still be running, and too few votes prove that it has stopped serving. No more votes will
     /// come, because the other members have already confirmed the removal.
     bool must_rejoin{false};
-    std::vector<slot> to_probe;  ///< members to probe again, to confirm an early refusal; see `set_stopped`
+    /// Members to probe again, because their port was closed too soon after they joined to prove an exit.
+    std::vector<slot> to_probe;
   };
-  /// Returns the changes since the last call.
+  /// Recounts the votes, and returns the decisions that have changed since the last call.
   [[nodiscard]] changes update(instant now);
-  /// Returns the time at which this participant will stop serving if it gets no more messages, or `now` if it is not
-  /// serving.
+  /// Returns the time at which this process must stop its majority-only work unless it gets more votes, or `now` if it
+  /// has already had to stop.
   [[nodiscard]] instant serves_until(instant now) const;
-  /// The time until which at least `count` other members support this participant. `count` must be above zero.
+  /// Returns the time until which this process holds unexpired votes from at least `count` other members. `count` must
+  /// be above zero.
   [[nodiscard]] instant supported_until(std::size_t count) const;
   /// When to call `due` and `update` again. Always later than the `now` of the last `update`.
   [[nodiscard]] instant next_deadline() const noexcept { return next_deadline_; }
@@ -116,26 +121,26 @@ class majority_lease {
   struct voter {
     member_ptr member;
     instant added_at;
-    /// A member is a *newcomer* at first. It becomes *established* when the cluster has been stable for
-    /// `majority_delay_` (see `established_at`). While this participant is a newcomer itself, it also regards members
-    /// that started at least `head_start_min_` before it as established.
+    /// False while the member counts as newly joined (a *newcomer*). It becomes *established* once the cluster has been
+    /// stable for `majority_delay_`. If this process is a newcomer itself, it also treats a member as established that
+    /// started at least `head_start_min_` earlier.
     bool is_established{false};
     bool says_established{false};
     bool has_answered{false};
-    bool has_refused{false};  ///< `set_stopped` was called since the member last became reachable
+    bool has_refused{false};  ///< its host has refused a connection since the member last became reachable
     bool has_closed_port{false};
     bool is_stopped{false};
-    bool is_silenced{false};  ///< already reported to the driver as silenced
+    bool is_silenced{false};  ///< `update` has reported that the member's work may be taken over
     std::vector<vote_request> unanswered;
-    instant due_at{instant::min()};        ///< when to ask for its vote again
-    instant supported_at{instant::min()};  ///< send time of the latest ping that it answered with support
+    instant due_at{instant::min()};        ///< when to ping the member for its next vote
+    instant supported_at{instant::min()};  ///< send time of the last ping that won this member's vote
     /// A connection was refused too soon after `add` to prove that the member has exited; see `set_stopped`.
     bool has_refused_early{false};
     std::optional<instant> unreachable_since;
   };
-  /// An established member that was removed while this participant had no majority. It may still be alive on the other
-  /// side of a split, so it counts as a vote against this participant. It stops counting when this participant has a
-  /// majority despite that vote, or has outvoted the member (see `vote_ledger`).
+  /// A long-standing (established) member that was removed while this process had no majority. It may still be alive on
+  /// the other side of a partition, so it counts as a vote against this process. That ends when this process has a
+  /// majority despite that vote, or when `vote_ledger` proves that the member has stopped working.
   struct absent_voter {
     std::string name;
     std::string address;
@@ -149,28 +154,34 @@ class majority_lease {
   [[nodiscard]] bool started_long_before_us(const member& member) const noexcept;
   template <typename Agrees>
   [[nodiscard]] bool is_majority(voter_set electorate, const Agrees& agrees, tie_break tie_rule) const;
-  /// Whether enough members agree. `is_backed_by_established` is always enough. Otherwise a majority is required in
-  /// both `voter_set`s, with `own_tie_break` for ties. If no established member is known, all members must agree.
+  /// Whether the members for which `agrees` is true form a majority. They normally need one both among all members and
+  /// among the established ones, which have not joined recently. If no established member is known, all members must
+  /// agree. For a newly joined process, `is_backed_by_established` is also sufficient.
   template <typename Agrees>
   [[nodiscard]] bool is_majority(const Agrees& agrees) const;
-  /// Whether the members that agree and report themselves as established outnumber all members that disagree. Always
-  /// false once this participant is established itself.
+  /// Lets a newly joined process follow the established (long-standing) members. Returns true if the agreeing members
+  /// that report themselves as established outnumber all members that disagree. Always false once this process is
+  /// established itself.
   template <typename Agrees>
   [[nodiscard]] bool is_backed_by_established(const Agrees& agrees) const;
-  /// Whether this participant is established itself, or knows an established member.
+  /// Whether any known member, including this process, is established rather than newly joined.
   [[nodiscard]] bool knows_established() const;
-  /// Whether a majority has answered, with support, pings that were sent at or after `since`.
+  /// Whether a majority has voted for this process, in answers to pings that were sent at or after `since`.
   [[nodiscard]] bool has_majority(instant since) const;
-  /// Returns the rule for a tied vote. A newcomer always loses a tie, because its member table may be incomplete.
+  /// Returns the rule for a tied vote. A newly joined process always loses a tie, because its member table may be
+  /// incomplete.
   [[nodiscard]] tie_break own_tie_break() const noexcept {
     return is_self_established_ ? tie_break::lowest_address_wins : tie_break::loses;
   }
   [[nodiscard]] duration retry_interval() const noexcept { return lease_ / 20; }
-  /// Clears `former_size_` once enough members answer, and marks all members as established after a stable period.
+  /// Ends two waits when they are over. A rejoined process waits until more than half of its old cluster answers. New
+  /// members wait for a stable period before they count as established.
   void end_waiting_periods(instant now);
-  /// When the present members become established, if none joins or fails until then.
+  /// Returns the time at which the current members stop counting as newly joined, if no member joins or fails until
+  /// then.
   [[nodiscard]] instant established_at() const;
-  /// Marks an unreachable member as silenced if it has certainly stopped serving. Returns true if this call marked it.
+  /// Marks an unreachable member as *silenced* (its work may be taken over) if it has certainly stopped working.
+  /// Returns true if this call marked it.
   [[nodiscard]] bool try_silence(voter& voter, instant now);
   /// The next time after `now` at which a vote expires.
   [[nodiscard]] instant next_expiry(instant now) const;
@@ -180,15 +191,16 @@ class majority_lease {
   duration lease_;
   std::string own_address_;
   incarnation own_incarnation_;
-  duration head_start_min_;       // a member that started this long before us counts as established
-  bool may_have_majority_;        // false from a rejoin until the first `add`, so that we do not serve alone
+  duration head_start_min_;  // a member that started this long before us does not count as newly joined
+  // False after a rejoin until another member is known, so that this process alone is no majority.
+  bool may_have_majority_;
   std::map<slot, voter> voters_;  // all members except this participant
   std::vector<absent_voter> absent_voters_;
   bool is_self_established_{false};  // this participant has seen a stable period of `majority_delay_`
-  instant stable_since_;             // since this time all members have supported this participant
+  instant stable_since_;             // since this time, all members have voted for this process
   bool serves_{true};
-  // The size of the cluster before this process rejoined. Until it has found that cluster again and resets this to 0,
-  // the participant neither serves nor supports others.
+  // The size of the cluster before this process rejoined, or 0 once it has found that cluster again. Until then, the
+  // process has no majority, and votes for no other member.
   std::size_t former_size_;
   vote_ledger votes_;
   instant next_deadline_{instant::min()};

@@ -33,7 +33,7 @@ struct member {
   bytes meta;            ///< small and opaque to this protocol: roles, versions, ports
   std::uint64_t key{0};  ///< `identity_key(name, incarnation)`, cached
 
-  /// Compares identities only: the address never changes within an incarnation.
+  /// Compares only name and incarnation, because the address never changes within an incarnation.
   friend bool operator==(const member& left, const member& right) noexcept {
     return left.incarnation == right.incarnation && left.name == right.name;
   }

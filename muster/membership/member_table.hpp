@@ -89,7 +89,7 @@ class member_table {
   /// Divides the members into `count` buckets, and returns the hash of each bucket. `count` is a power of two, at most
   /// `buckets_max`.
   [[nodiscard]] std::vector<std::uint64_t> buckets(std::size_t count) const;
-  /// How many buckets suit a table of this size.
+  /// Returns the number of hash buckets to use when a table of this size is compared with a peer's.
   [[nodiscard]] std::size_t bucket_count() const noexcept;
 
  private:

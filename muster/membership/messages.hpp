@@ -23,7 +23,8 @@ enum class claim_state : std::uint8_t { alive, suspect, unreachable, left, remov
 [[nodiscard]] std::string_view to_string(claim_state value) noexcept;
 [[nodiscard]] constexpr bool is_final(claim_state value) noexcept { return value >= claim_state::left; }
 
-/// One claim about one incarnation: the unit of gossip and of the exchange of member tables.
+/// A statement that one incarnation of a member is in a certain state, such as alive or suspect. Gossip and exchanged
+/// member tables consist of claims.
 struct claim {
   claim_state state{};
   std::string_view name;
@@ -94,7 +95,7 @@ struct nack {
   friend bool operator==(const nack&, const nack&) = default;
 };
 
-/// Carries nothing but `message::news`.
+/// A message with an empty body, sent only to carry the gossip in `message::news`.
 struct gossip {
   friend bool operator==(const gossip&, const gossip&) = default;
 };
@@ -104,15 +105,15 @@ struct gossip {
 enum class hello_purpose : std::uint8_t {
   introduce,  ///< probes a member that may not know the sender yet; answered by `ack`
   join,       ///< answered by `records` with the whole member table
-  compare,    ///< answered by `digest`
+  compare,    ///< starts a comparison of member tables; answered by `digest`
 };
 
-/// Part of a `hello` to the last known address of a lost member, rather than to a seed. Another cluster may use that
-/// address by now, so these keys let the receiver check that it belongs to the sender's cluster.
+/// Part of a `hello` to the last known address of an unreachable or removed member, rather than to a seed. Another
+/// cluster may use that address by now, so these keys let the receiver check that it belongs to the sender's cluster.
 struct search {
-  std::uint64_t lost_key{0};           ///< the lost member's `identity_key`, or 0
-  std::uint64_t lost_name{0};          ///< the `identity_key` of the lost member's name with incarnation 0; or 0
-  std::vector<std::uint64_t> seeds{};  ///< the `identity_key`, with incarnation 0, of each of the sender's seeds
+  std::uint64_t lost_key{0};           ///< the `identity_key` of the member being sought, or 0
+  std::uint64_t lost_name{0};          ///< hash of the sought member's name (`identity_key` with incarnation 0), or 0
+  std::vector<std::uint64_t> seeds{};  ///< hashes of the sender's seeds (`identity_key` with incarnation 0)
   friend bool operator==(const search&, const search&) = default;
 };
 /// Introduces the sender. The receiver adds it as a member or answers `refused`.
@@ -121,7 +122,8 @@ struct hello {
   std::uint64_t sequence{0};
   introduction sender;
   std::uint64_t root{0};  ///< for `compare`: the hash of the sender's member table
-  /// Set if the hello goes to the last known address of a lost member. Releases before 0.4.0 neither send nor read it.
+  /// Set if the hello goes to the last known address of an unreachable or removed member. Releases before 0.4.0 neither
+  /// send nor read it.
   std::optional<membership::search> search{};
   friend bool operator==(const hello&, const hello&) = default;
 };

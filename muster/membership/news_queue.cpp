@@ -46,7 +46,8 @@ void news_queue::insert(std::size_t times_sent, std::span<const slot> group) {
   std::deque<slot>& queue = by_transmissions_[times_sent];
   const auto age_of = [&](slot index) { return items_[index].age; };
   while (!group.empty()) {
-    // Usually the whole group is newer or older than all items in `queue`, so this loop runs only once.
+    // Find where the group's next items belong in `queue`. Usually they are all newer or all older than the queued
+    // items, so the loop runs only once.
     const auto position = std::ranges::lower_bound(queue, age_of(group.front()), {}, age_of);
     std::size_t count = group.size();
     if (position != queue.end()) {
@@ -65,7 +66,7 @@ void news_queue::dequeue(slot index) {
 }
 
 void news_queue::take(std::vector<claim>& out, std::size_t space_bytes) {
-  // If an item does not fit, a later and smaller one may. The search ends after a few items that do not fit.
+  // Skip a few items that do not fit into the message, because a later and smaller one may fit.
   int skips_left = 8;
   for (std::deque<slot>& queue : by_transmissions_) {
     // A long queue does not fit in the CPU cache, so prefetch the next items.

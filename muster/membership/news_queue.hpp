@@ -20,7 +20,7 @@ namespace muster::membership {
 /// empty queue frees its memory. Internal to this directory.
 class news_queue {
  public:
-  /// The stored form of a `claim`; messages.hpp explains `counter`, `accuser` and `ttl_s`.
+  /// A queued piece of gossip about one member. Unlike a `claim`, it owns its data; `claim` documents the fields.
   struct item {
     member_ptr member;
     claim_state state{};

@@ -75,7 +75,7 @@ struct options {
   /// The time between gossip rounds while there are changes to spread.
   duration gossip_interval{std::chrono::milliseconds{100}};
   std::size_t gossip_fanout{3};
-  std::size_t retransmit_factor{4};  ///< SWIM's lambda: each member sends news lambda * log10(members + 1) times
+  std::size_t retransmit_factor{4};  ///< SWIM's lambda: a member gossips each change lambda * log10(members + 1) times.
   /// How often a process compares its table of members with that of a random member.
   duration sync_interval{std::chrono::seconds{10}};
   /// The time between attempts to contact unreachable members, removed members and seeds that are not members.
@@ -111,8 +111,10 @@ struct options {
   /// If set, the subset of `seeds` that the operator has configured. The other seeds are addresses of members from
   /// before a rejoin, which another cluster may have taken since.
   std::optional<std::vector<std::string>> configured_seeds{};
-  bool may_be_seed{false};      ///< a running cluster may have this address as a seed; see `seed_wait`
-  bool may_form_cluster{true};  ///< the initial value for `participant::set_may_form_cluster`
+  /// True if a running cluster may have this address as a seed. The process then waits briefly for that cluster to
+  /// contact it; see `seed_wait`.
+  bool may_be_seed{false};
+  bool may_form_cluster{true};  ///< whether this process may start a new cluster; can be changed later
 };
 
 /// Validates the options. Fails with `invalid_argument` and a message that names the option, its value and the allowed

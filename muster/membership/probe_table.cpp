@@ -36,7 +36,8 @@ void probe_table::remove_from_ring(slot index) noexcept {
 
 void probe_table::consider_as_ring_successor(slot index) {
   const std::uint64_t own_key = table_.at(member_table::self).member->key;
-  // The unsigned difference wraps around, which closes the ring.
+  // The distance from this process to a member on the ring of keys. Unsigned subtraction wraps around, as the ring
+  // does.
   const auto distance = [&](slot other) { return table_.at(other).member->key - own_key; };
   if (index != member_table::self && table_.at(index).state != claim_state::unreachable &&
       (ring_successor_ == none || distance(index) < distance(ring_successor_))) {

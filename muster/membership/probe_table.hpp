@@ -24,9 +24,10 @@ class probe_table {
  public:
   using slot = member_table::slot;
 
-  /// A member that was asked to probe a target for us. `reply` is `refused` if the target's host refused the relay's
-  /// connection, and the relay takes that as proof that the target has exited. It is `relay_down` if the relay's host
-  /// refused our connection.
+  /// A member that was asked to probe a target for us (an indirect probe). Two values of `reply` report a refused
+  /// connection:
+  /// - `refused`: the target's host refused the relay, which takes that as proof that the target has exited;
+  /// - `relay_down`: the relay's host refused us.
   struct relay {
     enum class answer : std::uint8_t { waiting, nacked, refused, relay_down };
 
@@ -42,11 +43,11 @@ class probe_table {
     bool is_challenge{false};      ///< the probe carries a suspicion for the target to refute
     bool asked_relays{false};      ///< indirect probes were requested
     bool refused{false};           ///< our own connection to the target was refused
-    bool trusts_refusal{false};    ///< whether that refusal proves an exit; see `protocol::trusts_refusal`
+    bool trusts_refusal{false};    ///< whether a refused connection proves that the target has exited
     std::uint8_t resend_count{0};  ///< resends after a broken connection
     std::vector<relay> relays{};
 
-    /// How many relays have this reply.
+    /// Returns how many of the members that were asked for an indirect probe are in the state `reply`.
     [[nodiscard]] std::size_t count(relay::answer reply) const;
   };
 
@@ -66,8 +67,8 @@ class probe_table {
   // --- choosing targets ---
   void schedule_probe(instant deadline) noexcept { next_probe_ = deadline; }
   [[nodiscard]] bool is_probe_due(instant now) const noexcept { return next_probe_ <= now; }
-  /// Chooses the target of every second probe. Every second call returns the *ring successor*: the next reachable
-  /// member after this participant, in the cyclic order of `member::key`. The other calls return `none`.
+  /// On every second call, returns the member to probe: the next reachable one after this process, on a ring ordered by
+  /// `member::key`. The other calls return `none`, and the caller then probes in random order.
   [[nodiscard]] slot take_ring_turn();
   void add_to_ring(slot index);
   void remove_from_ring(slot index) noexcept;
@@ -75,7 +76,8 @@ class probe_table {
   /// another member lists it as suspect or unreachable.
   void challenge(const member_ptr& member, instant now);
   [[nodiscard]] bool is_challenge_due(instant now) const noexcept { return next_challenge_ <= now; }
-  /// Returns the next batch of challenged members that are still alive.
+  /// Returns the next batch of members that `challenge` has queued for a probe, skipping those that are no longer
+  /// alive.
   [[nodiscard]] std::vector<slot> take_challenged(instant now);
 
   // --- our own probes ---
@@ -86,8 +88,8 @@ class probe_table {
   /// Ends the probe, if it is still under way.
   std::optional<probe> take(std::uint64_t sequence);
   void handle_nack(const member& from, const nack& nack);
-  /// Records that the relay at `address` has refused our connection. Returns the probes that were waiting for that
-  /// relay.
+  /// Records that the member at `address` has refused our connection. Returns the sequence numbers of the probes that
+  /// were waiting for that member's indirect probe.
   [[nodiscard]] std::vector<std::uint64_t> mark_relay_down(std::string_view address);
 
   // --- probes on behalf of other members ---
@@ -100,9 +102,10 @@ class probe_table {
   void end_relayed(std::uint64_t sequence) { relayed_probes_.erase(sequence); }
 
   // --- link checks: a ping is due every `options::probe_timeout` ---
-  /// Returns false if this link is already being checked.
+  /// Starts to test the direct link to a member. Returns false if this link is already being tested.
   [[nodiscard]] bool begin_link_check(slot index, const member_ptr& target, instant now);
-  /// Returns the member to ping, or null if no ping is due. Appends to `changes` when the link becomes broken.
+  /// Continues to test the direct link to a member. Returns the member if a ping is due, and otherwise null. Appends to
+  /// `changes` when the link starts to count as broken.
   [[nodiscard]] member_ptr continue_link_check(slot index, instant now, std::vector<link_change>& changes);
   /// Stops checking the direct link to a member. If the link was reported as broken, appends its recovery to `changes`.
   void end_link_check(slot index, std::vector<link_change>& changes);
@@ -117,7 +120,7 @@ class probe_table {
     member_ptr target;
     instant began_at;
     instant next_ping_at;
-    bool is_broken{false};  ///< reported in `ready::links`
+    bool is_broken{false};  ///< the link has been reported as broken in `ready::links`
   };
 
   void consider_as_ring_successor(slot index);
@@ -126,7 +129,7 @@ class probe_table {
   const member_table& table_;
   instant next_probe_{instant_never};
   instant next_challenge_{instant_never};
-  slot ring_successor_{none};          // none: not looked up yet
+  slot ring_successor_{none};          // the next reachable member in key order; `none` until looked up
   bool is_ring_successor_turn_{true};  // whether the next probe goes to `ring_successor_`
   std::unordered_map<std::uint64_t, probe> probes_;
   std::unordered_map<const member*, std::uint64_t> probe_by_target_;

@@ -21,8 +21,8 @@ void participant::protocol::start_probe(slot index, bool is_urgent, bool is_chal
   if (phase_ == phase::leaving) return;
   ++counters_.probes;
   const std::uint64_t sequence = ++sequence_;
-  // A member that does not know us would drop a ping, so it gets a `hello` instead. The exception is a *challenge*,
-  // which asks a member to refute a suspicion found in another member's table. Only a ping can carry that suspicion.
+  // Probe with a `hello` if the target may not know us, because it would drop a ping. But always use a ping to make the
+  // target refute a suspicion (`is_challenge`), because a `hello` cannot carry one.
   probes_.add({.sequence = sequence,
                .target = target.member,
                .is_hello = !target.knows_us && !is_challenge,
@@ -47,8 +47,8 @@ void participant::protocol::send_probe(std::uint64_t sequence) {
                       traffic::probe);
     return;
   }
-  // If our own table lists the target as suspect or unreachable, `send` adds that claim to the ping. In a challenge,
-  // only another member's table lists the target that way, so we build the claim here.
+  // If only another member's table suspects the target (`is_challenge`), build a suspicion for the target to refute. If
+  // our own table suspects it, `send` adds the suspicion to the ping.
   std::optional<claim> accusation;
   if (const slot index = table_.find(*target);
       probe.is_challenge && index != none && table_.at(index).state == claim_state::alive) {
@@ -73,8 +73,8 @@ void participant::protocol::probe_indirectly(std::uint64_t sequence) {
   if (found == nullptr || found->asked_relays) return;
   probe& probe = *found;
   const member_ptr target = probe.target;
-  // Relays are normally of no use for an unreachable target: it becomes reachable only by refuting the claim that it is
-  // unreachable, and a relayed `ack` is no refutation.
+  // Do not probe an unreachable target through other members (relays). It becomes reachable only by refuting the claim
+  // that it is unreachable, and a relayed `ack` is no refutation.
   //
   // The exception is a target whose host has refused our connection, if `options::keep_majority` is set. Relays can
   // then confirm that the target has stopped, so that it no longer counts as a voter when a majority is computed.
@@ -84,7 +84,7 @@ void participant::protocol::probe_indirectly(std::uint64_t sequence) {
   probe.asked_relays = true;
   const auto is_eligible = [&](slot index) {
     const auto& entry = table_.at(index);
-    // Skip a member that we are also probing through relays: it may have died together with the target.
+    // Do not choose a relay that we are probing indirectly itself, because it may have died together with the target.
     const auto* relay_probe = probes_.find(entry.member);
     return entry.state == claim_state::alive && *entry.member != *target &&
            (relay_probe == nullptr || !relay_probe->asked_relays) &&
@@ -115,8 +115,8 @@ void participant::protocol::probe_failed(std::uint64_t sequence) {
   table_.set_knows_us(index, false);
   switch (table_.at(index).state) {
     case claim_state::alive: {
-      // A healthy relay that cannot reach the target answers with `nack`. Each relay that sent no answer suggests that
-      // the fault is at this node (Lifeguard, section IV-A).
+      // Worsen this node's own health score for each relay that did not answer. A relay that cannot reach the target
+      // still sends a `nack`, so silence suggests that the fault is at this node (Lifeguard, section IV-A).
       awareness_.raise_score(failed_probe->relays.empty() ? 1 : failed_probe->count(relay::answer::waiting));
       set_suspect(index, table_.at(index).counter, self_->incarnation);
       break;
@@ -140,8 +140,9 @@ bool participant::protocol::trusts_refusal(const member& target) const {
 bool participant::protocol::is_refusal_confirmed(const probe& pending) const {
   const auto has_reply = [&](relay::answer reply) { return pending.count(reply) != 0; };
   if (has_reply(relay::answer::waiting)) return false;
-  // With keep_majority, a relay that has never reached the target sends a plain `nack` even if its connection is
-  // refused. Such a `nack` must not outweigh a refusal that another relay reports.
+  // The target's exit is confirmed if a relay's connection was refused too, and no relay sent a plain `nack`. With
+  // keep_majority, ignore plain `nack`s, because a relay that has never reached the target sends one even if it is
+  // refused.
   if (has_reply(relay::answer::refused)) return majority_lease_ || !has_reply(relay::answer::nacked);
   return pending.trusts_refusal && !has_reply(relay::answer::nacked);
 }
@@ -162,7 +163,7 @@ void participant::protocol::conclude_if_refused(std::uint64_t sequence) {
   if (!is_refusal_confirmed(pending)) return;
   const slot index = table_.find(*pending.target);
   probes_.take(sequence);
-  // `majority_lease_` uses the real time. `now_` leaves out the periods in which this process was paused.
+  // Pass the real time, which `majority_lease_` needs. `now_` leaves out the periods in which this process was paused.
   if (index != none && majority_lease_) majority_lease_->set_stopped(index, now_with_pauses_);
   if (index != none && table_.at(index).state != claim_state::unreachable) {
     // No process listens at the target's address, so the target becomes unreachable without being a suspect first.
@@ -219,7 +220,7 @@ void participant::protocol::handle_connection_refused(std::string_view address, 
     }
   }
 
-  // The member at this address may also be a relay for our other probes.
+  // Re-evaluate the probes that were waiting for this member to probe their target, because it will not answer.
   for (const std::uint64_t sequence : probes_.mark_relay_down(address)) conclude_if_refused(sequence);
   run_timers();
 }

@@ -11,9 +11,9 @@ namespace muster::membership {
 
 namespace {
 
-/// The most bytes that a message with news needs besides the sender's name and the claims. The terms are: version and
-/// kind, the length of the sender's name, two incarnations, the largest body (a `ping_request`: sequence, length of the
-/// name, name, incarnation), and the number of claims.
+/// The most bytes that a message with piggybacked gossip needs besides the sender's name and the claims. The terms are:
+/// version and kind, the length of the sender's name, two incarnations, the largest body (a `ping_request`: sequence,
+/// length of the name, name, incarnation), and the number of claims.
 constexpr std::size_t overhead_bytes = 2 + 2 + 16 + 10 + 2 + name_bytes_max + 8 + 3;
 
 }  // namespace
@@ -107,7 +107,7 @@ void participant::protocol::run_timers() {
       seeds_.expire_hellos_to(address, now_);
       if (phase_ == phase::joined) send_hello(nullptr, address, hello_purpose::compare);
     }
-    // Gossip comes last, so that it includes the news from the steps above.
+    // Gossip comes last, so that it includes the membership changes from the steps above.
     if (next_gossip_ <= now_) gossip_now();
   }
 }
@@ -219,8 +219,8 @@ void participant::protocol::send(const member_ptr& to, body payload, traffic kin
   for (const claim& item : extra_claims) {
     append(item);
   }
-  // With keep_majority, an `ack` confirms every claim in the ping that it does not correct. If a correction did not
-  // fit, the `ack` would confirm a wrong claim. So send the message as `gossip`, which confirms nothing.
+  // With keep_majority, send the answer as plain `gossip` instead of an `ack` if our corrections of the ping's claims
+  // did not all fit. An `ack` would confirm every claim that it does not correct.
   if (is_vote && !all_fit) out.body = gossip{};
   if (is_vote && majority_lease_->is_self_established()) append(established_mark);
   news_.take(out.news, bytes_left);

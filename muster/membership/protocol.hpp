@@ -97,10 +97,10 @@ class participant::protocol {
     friend bool operator>(const timer& left, const timer& right) noexcept { return left.deadline > right.deadline; }
   };
 
-  /// What merged claims say about this participant.
+  /// Whether the gossip or member table that was just merged reports this process as failed.
   struct merge_result {
     bool accuses_us{false};            ///< a claim calls us suspect or unreachable
-    bool calls_us_unreachable{false};  ///< set only by gossiped claims, not by those from a table
+    bool calls_us_unreachable{false};  ///< gossip (not a peer's member table) calls us unreachable
 
     merge_result& operator|=(merge_result other) noexcept {
       accuses_us |= other.accuses_us;
@@ -129,11 +129,12 @@ class participant::protocol {
   [[nodiscard]] introduction own_introduction() const noexcept;
   [[nodiscard]] std::size_t news_bytes_max() const noexcept;
   void post(member_ptr to, std::string address, traffic kind, bytes content);
-  /// Sends to a member, with as many claims as fit: `first_claim`, any claim that the receiver is suspect or
-  /// unreachable, `extra_claims`, then queued news.
+  /// Sends a message to a member, and piggybacks as many claims about members as fit. Their order is: `first_claim`,
+  /// any claim that the receiver is suspect or unreachable, `extra_claims`, and queued gossip.
   void send(const member_ptr& to, body payload, traffic kind, const std::optional<claim>& first_claim = {},
             std::span<const claim> extra_claims = {});
-  /// Sends a message that non-members also accept; it carries no news. If `to` is null, it goes to `address`.
+  /// Sends a message that non-members also accept; it carries no piggybacked gossip. If `to` is null, it goes to
+  /// `address`.
   void send_without_news(const member_ptr& to, std::string_view address, incarnation to_incarnation, body content,
                          traffic kind);
   void queue_news(news_queue::item news);
@@ -150,7 +151,7 @@ class participant::protocol {
   void handle(const member_ptr& from, const nack& nack);
 
   // --- claims.cpp ---
-  /// Stops early if a claim ends this participant.
+  /// Applies claims about members to the member table. Stops early if a claim ends this process's membership.
   [[nodiscard]] merge_result merge_claims(std::span<const claim> claims, claim_source source);
   merge_result merge_claim(const claim& claim, claim_source source);
   [[nodiscard]] merge_result merge_about_self(const claim& claim, claim_source source);
@@ -241,18 +242,19 @@ class participant::protocol {
   void end();
 
   // --- serving.cpp ---
-  /// An `ack` carries this claim to say that its sender is established (`majority_lease::is_self_established`). No
-  /// member has this incarnation, and a claim about an unknown member without an address changes no table.
+  /// A marker in an `ack`, which says that the sender is established: it has seen the cluster stable for
+  /// `majority_delay`. The marker has the form of a claim, but changes no member table, because it names an unknown
+  /// member and has no address.
   static constexpr claim established_mark{
       .state = claim_state::alive, .name = "established", .incarnation = incarnation{1}};
   [[nodiscard]] claim claim_of(const vote_ledger::statement& statement) const;
   [[nodiscard]] claim final_claim(const member& member, claim_state state) const;
   void ask_for_vote(slot index);
-  /// Records in the `vote_ledger` that the ping's sender knows each member that the ping mentions. The ledger counts a
-  /// member's vote for us and against the sender only if the sender knows that member.
+  /// Processes the claims in a ping for `keep_majority`. Records that the sender knows each member that they mention,
+  /// which `vote_ledger` needs for counting votes.
   ///
-  /// Returns corrections of the ping's outdated claims, to be sent in the `ack`. The `ack` implicitly confirms all
-  /// claims that it does not correct.
+  /// Returns corrections of the outdated claims, to be sent in the `ack`. The `ack` implicitly confirms all claims that
+  /// it does not correct.
   [[nodiscard]] std::vector<claim> record_ping_and_list_corrections(const member& from, std::span<const claim> news);
   /// With keep_majority, the answer to a ping counts as a vote that `asker` may keep doing its work. Returns the
   /// claim that the answer must carry to deny this vote, or nothing if this participant may give the vote.

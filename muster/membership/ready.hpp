@@ -41,7 +41,7 @@ struct event {
 };
 
 /// Reports that the direct link to a member has broken or recovered. A link is *broken* if the member has answered only
-/// through relays for `options::suspicion_time`. It stops counting as broken when the member answers directly, or is
+/// indirect probes for `options::suspicion_time`. It stops counting as broken when the member answers directly, or is
 /// removed.
 struct link_change {
   member_ptr member;
@@ -86,9 +86,9 @@ struct ready {
   /// only on a change; a participant starts out serving.
   std::optional<bool> serves;
   /// Unreachable members whose work may now be taken over. With keep_majority they have certainly stopped serving.
-  /// Without it, each member is listed as soon as it is unreachable, although it may still serve.
-  /// A member stays silenced until it is reachable again. But when `serves` changes, the driver must forget all
-  /// silenced members before it reads this list. Those whose work may still be taken over will be listed again.
+  /// Without it, each member is listed as soon as it is unreachable, although it may still serve. An entry is valid
+  /// until the member is reachable again. But when `serves` changes, the caller must discard all earlier entries before
+  /// it reads this list. Those whose work may still be taken over will be listed again.
   std::vector<member_ptr> silenced;
   /// This process has left the cluster gracefully.
   bool left{false};

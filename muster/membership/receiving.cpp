@@ -60,7 +60,7 @@ void participant::protocol::receive_from_removed(departed::record& from, const m
     handle_removed_notice(message, *notice, /*sender_is_removed=*/true);
     return;
   }
-  // Ignore the news that a removed member sends: it may describe the cluster as the other side of a network partition
+  // Ignore the gossip that a removed member sends: it may describe the cluster as the other side of a network partition
   // sees it.
   std::string_view address = from.member->address;
   if (const auto* hello_body = std::get_if<hello>(&message.body)) {
@@ -80,8 +80,8 @@ void participant::protocol::receive_from_non_member(const message& message) {
       return;
     }
     handle_hello(message, *hello_body);
-    // If this process is a restarted seed, the sender may be a member of the running cluster (see `lost_seeds`). Ask
-    // for the sender's table, which ends the `seed_wait`.
+    // If this process has just started and still waits to hear from a running cluster, request the sender's member
+    // table. The sender may belong to that cluster, and its table then ends the wait; see `seed_wait`.
     if (hello_body->purpose != hello_purpose::compare || now_with_pauses_ >= seeds_.wait().end()) return;
     if (const slot caller = table_.find(message.from.name, message.from.incarnation); caller != none) {
       send_hello(table_.at(caller).member, /*address=*/{}, hello_purpose::join);

@@ -41,7 +41,7 @@ seed_tracker::join_round seed_tracker::next_join_round(instant now) {
   join_round round;
   if (!options_.invited_by.empty()) {
     round.addresses.push_back(options_.invited_by);
-    if (is_first_round) {  // the first round asks only the member that invited us
+    if (is_first_round) {  // contact only the member that told us to rejoin
       next_join_ = now + join_retry_.delay;
       return round;
     }
@@ -158,8 +158,9 @@ search seed_tracker::search_for(const member* lost) const {
 
 bool seed_tracker::is_related(const header& from, const search& sought, const departed& departed_members) const {
   const member& self = *table_.at(member_table::self).member;
-  // Check whether this process is the lost member. Compare the name too, because a rejoin changes the incarnation. But
-  // ignore the name if this process has just started, because it may then have the same name by coincidence.
+  // Check whether this process is the member that the sender seeks. Compare the name too, because a rejoin changes the
+  // incarnation. But ignore the name if this process has just started, because it may then have the same name by
+  // coincidence.
   bool shares_past =
       sought.lost_key == self.key || (!options_.has_just_started && sought.lost_name == key_of_text(self.name));
   const std::uint64_t caller_key = identity_key(from.name, from.incarnation);

@@ -33,12 +33,12 @@ class seed_tracker {
     hello_purpose purpose{};
     std::string address;
     instant asked_at;
-    bool was_alone{false};  ///< this participant knew no other member when it asked
+    bool was_alone{false};  ///< this process knew no other member when it sent the hello
   };
 
   struct join_round {
     std::vector<std::string> addresses;
-    bool starts_cluster{false};  ///< the participant counts as joined once it has sent these hellos
+    bool starts_cluster{false};  ///< after these hellos, this process starts a cluster instead of waiting for an answer
   };
 
   struct heal_target {
@@ -62,13 +62,13 @@ class seed_tracker {
   void stop_joining() noexcept { next_join_ = instant_never; }
   void handle_connection_accepted(std::string_view address, instant now);
   void handle_connection_refused(std::string_view address) { silent_seeds_.addresses.erase(std::string{address}); }
-  /// Passes the member table that answers our join request to `seed_wait::handle_answer`. Unlike the other times in
-  /// this class, `now` includes pauses of the process.
+  /// Uses the member table that answers our join request to end or extend the wait for a running cluster (`seed_wait`).
+  /// Unlike the other times in this class, `now` includes pauses of the process.
   void handle_join_table(std::span<const claim> table, instant now) { seed_wait_.handle_answer(table, now); }
   [[nodiscard]] const seed_wait& wait() const noexcept { return seed_wait_; }
 
   // --- pending hellos ---
-  /// Returns false if too many hellos are pending. The caller must then not send this one.
+  /// Records a hello that is about to be sent. Returns false if too many are pending; the caller must then not send it.
   [[nodiscard]] bool add_hello(std::uint64_t sequence, hello_purpose purpose, const std::string& address, instant now);
   [[nodiscard]] const pending_hello* find_hello(std::uint64_t sequence) const;
   /// Records which member has answered. The hello stays pending, because an answer may have several parts.
@@ -80,28 +80,29 @@ class seed_tracker {
   [[nodiscard]] std::set<std::string> contacted_non_members() const;
   void clear_hellos() noexcept { pending_hellos_.clear(); }
 
-  // --- lost seeds; see `lost_seeds` ---
+  // --- contacting seeds that are not reachable members; see `lost_seeds` ---
   void handle_connection_lost(std::string_view address, instant now) {
     lost_seeds_.handle_connection_lost(address, now);
   }
   void review_lost_seeds(instant now) { lost_seeds_.review(now); }
   [[nodiscard]] std::vector<std::string> take_due_lost_seeds(instant now) { return lost_seeds_.take_due(random_, now); }
-  /// Drops the pending hellos to a lost seed that are older than `lost_seeds::call_lifetime`. They expire earlier than
-  /// other hellos, because a lost seed is contacted often.
+  /// Drops the pending hellos to the seed at `address` that are older than `lost_seeds::call_lifetime`. They expire
+  /// earlier than other hellos, because an unreachable seed is contacted often.
   void expire_hellos_to(std::string_view address, instant now);
 
-  // --- healing ---
+  // --- healing partitions ---
   void schedule_heal(instant now);
   [[nodiscard]] bool is_heal_due(instant now) const noexcept { return next_heal_ <= now; }
   /// Remembers a removed member, which may still be alive behind a partition.
   void add_former_member(const member_ptr& member);
   [[nodiscard]] std::optional<heal_target> pick_former_member();
-  /// Picks a random seed. Returns nothing if that seed is a member.
+  /// Picks a random seed to contact in order to heal a partition. Returns nothing if that seed is already a member.
   [[nodiscard]] std::optional<heal_target> pick_seed();
-  /// Makes the `search` for a hello to the last known address of `lost`, which may be null.
+  /// Builds the hashes with which the receiver of a hello can check that it belongs to our cluster. `lost` is the
+  /// member that last had the receiver's address, or null.
   [[nodiscard]] search search_for(const member* lost) const;
   /// Whether the sender of a `search` belongs to this cluster. It does if this process knows or knew the sender or the
-  /// lost member, or if both processes have a configured seed in common.
+  /// member being sought, or if both processes have a configured seed in common.
   [[nodiscard]] bool is_related(const header& from, const search& sought, const departed& departed_members) const;
 
  private:
@@ -110,7 +111,7 @@ class seed_tracker {
     bool is_self{false};
     /// A hello to this address has reached this process itself. The address may also lead to other processes.
     bool leads_to_self{false};
-    bool is_configured{true};  ///< see `options::configured_seeds`
+    bool is_configured{true};  ///< the operator configured this seed; false if it was added for a rejoin
   };
 
   struct join_retry {

@@ -19,17 +19,19 @@ class seed_wait {
 
   seed_wait(bool may_be_seed, instant now) noexcept : end_{may_be_seed ? now + length : now} {}
 
-  /// Extends or ends the wait. `table` is the last part of a member's answer to our join request. If that member is
-  /// waiting too, this process waits at least as long. Otherwise the wait ends permanently.
+  /// Extends or ends the wait for a running cluster to contact this process. `table` is the last part of a member's
+  /// answer to our join request. If that member is waiting too, this process waits at least as long. Otherwise the wait
+  /// ends permanently.
   void handle_answer(std::span<const claim> table, instant now);
 
   [[nodiscard]] instant end() const noexcept { return end_.value_or(instant::min()); }
-  /// Returns the claim that tells a peer that this process is waiting, or nothing after the wait. The caller must
-  /// append it to each table that it sends.
+  /// Returns a marker that says that this process still waits to hear from a running cluster, or nothing after that
+  /// wait. The caller must append it to each member table that it sends.
   [[nodiscard]] std::optional<claim> mark(instant now) const;
 
  private:
-  std::optional<instant> end_;  // empty once a member that is not waiting has answered
+  // When the wait ends; empty once a member that no longer waits has answered our join request.
+  std::optional<instant> end_;
 };
 
 }  // namespace muster::membership

@@ -28,7 +28,8 @@ claim participant::protocol::final_claim(const member& member, claim_state state
 
 void participant::protocol::ask_for_vote(slot index) {
   const auto& voter = table_.at(index);
-  // Unlike `now_`, `now_with_pauses_` includes the time in which this process was paused, so votes expire in a pause.
+  // Stamp the request with the real time, so that the vote expires even while this process is paused. `now_` excludes
+  // pauses.
   majority_lease::vote_request request{.sequence = ++sequence_, .sent_at = now_with_pauses_, .is_ping = voter.knows_us};
   if (!request.is_ping) {
     // The voter may not know us yet and would then drop a ping, so ask with a `hello`.
@@ -38,8 +39,8 @@ void participant::protocol::ask_for_vote(slot index) {
         traffic::probe);
     return majority_lease_->record_request(index, std::move(request));
   }
-  // A member raises its counter to refute a claim that it is suspect or unreachable. We send our current counter, so
-  // that the voter can discard any claim about us that has a lower counter.
+  // Include our current refutation counter, so that the voter can discard the suspicions of us that we have already
+  // refuted.
   const claim own_claim{.state = claim_state::alive,
                         .name = self_->name,
                         .incarnation = self_->incarnation,
@@ -103,7 +104,7 @@ void participant::protocol::update_lease() {
   }
   const auto changes = majority_lease_->update(now_with_pauses_);
   if (changes.serves) out_.serves = changes.serves;
-  // A *silenced* member has certainly stopped serving, so its work may be taken over.
+  // Report the members that have certainly stopped working (are *silenced*), so that their work can be taken over.
   for (const slot index : changes.silenced) out_.silenced.push_back(table_.at(index).member);
   for (const slot index : changes.to_probe) start_probe(index, /*is_urgent=*/true);
   if (changes.must_rejoin && is_staying) {

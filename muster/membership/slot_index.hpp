@@ -23,11 +23,11 @@ class slot_index {
  public:
   using slot = std::uint32_t;
   static constexpr slot none = 0xffffffffU;
-  /// Every slot is below this number.
+  /// The exclusive upper limit on the row numbers that the index can store.
   static constexpr slot slots_max = 0x00ffffffU;
 
-  /// Looks up `key`, and returns the first candidate slot for which `matches(slot)` is true, or `none`. A candidate may
-  /// have a different key with the same tag, so `matches` must check that the slot's row is the wanted one.
+  /// Looks up `key`, and returns the first candidate slot for which `matches(slot)` is true, or `none`. The index
+  /// stores only eight bits of each key, so `matches` must check that the slot's row is the wanted one.
   template <typename Matches>
   [[nodiscard]] slot find(std::uint64_t key, const Matches& matches) const {
     if (cells_.empty()) return none;
@@ -63,7 +63,8 @@ class slot_index {
       hole = next(hole);
     }
     for (std::size_t position = next(hole); cells_[position] != none; position = next(position)) {
-      // A cell may move into the hole unless its home (its first probe position) lies between the hole and the cell.
+      // Fill the gap that the erased entry has left with this entry, unless its first probe position (`home`) lies
+      // between the gap and the entry.
       const std::size_t from_home = (position - home(key_of(slot_of(cells_[position])))) & mask();
       const std::size_t from_hole = (position - hole) & mask();
       if (from_home >= from_hole) {

@@ -8,7 +8,8 @@ namespace muster::membership {
 
 namespace {
 
-/// An upper bound on the size of a `records` message without its claims. The terms are the sizes of the encoded fields.
+/// An upper bound on the size of a `records` message without its member entries: the sum of the largest sizes of the
+/// other fields.
 constexpr std::size_t records_overhead_bytes =
     2 + 2 + name_bytes_max + 16 + 10 + (1 + cluster_bytes_max + 2 + 2 + address_bytes_max + 2 + meta_bytes_max + 5) +
     2 + 16 + 3;
@@ -22,14 +23,14 @@ bool is_in_buckets(std::uint64_t key, std::size_t bucket_count, std::uint64_t lo
 
 }  // namespace
 
-// --- asking ---
+// --- sending hellos ---
 
 void participant::protocol::send_hello(const member_ptr& to, const std::string& address, hello_purpose purpose,
                                        std::optional<search> sought) {
   if (!seeds_.add_hello(sequence_ + 1, purpose, to ? to->address : address, now_)) return;
   const std::uint64_t sequence = ++sequence_;
-  // `root` is the hash of our whole table. The receiver may not know us as a member yet, so we attach no news (recent
-  // claims about members, which other messages carry along).
+  // Attach no gossip, because the receiver may not know us as a member yet. `root` is the hash of our whole member
+  // table.
   send_without_news(to, address, incarnation{},
                     hello{.purpose = purpose,
                           .sequence = sequence,
@@ -90,7 +91,7 @@ void participant::protocol::try_to_heal() {
   if (const auto call = seeds_.pick_seed()) send_hello(nullptr, call->address, hello_purpose::compare, call->sought);
 }
 
-// --- answering ---
+// --- answering hellos ---
 
 participant::protocol::slot participant::protocol::admit(const header& from, const introduction& introduction) {
   merge_claim({.state = claim_state::alive,
@@ -126,7 +127,7 @@ void participant::protocol::handle_hello(const message& message, const hello& he
   if (index == none) {
     if (phase_ == phase::ended) return;
     if (auto* removed = departed_.find(message.from.name, message.from.incarnation)) {
-      // A later incarnation has taken the sender's name or address.
+      // Notify the sender that it counts as removed, because a later incarnation has taken its name or address.
       send_removed_notice(*removed, hello.sender.address, /*is_answer=*/false);
     } else {
       refuse(refusal::full);
@@ -220,7 +221,8 @@ participant::protocol::merge_result participant::protocol::handle_records(const 
   if (part.bucket_count != 0) {  // the sender asks for some buckets of our table in return
     send_table(sender, part.sequence, part.bucket_count, part.wanted_low, part.wanted_high, /*wants_reply=*/false);
   } else if (is_join && !was_alone && part.is_last) {
-    // We already knew other members, so this join merges two clusters. The other cluster needs our table too.
+    // Start a comparison of member tables, so that the sender learns our members too. We already knew other members, so
+    // this join merges two clusters.
     send_hello(sender, /*address=*/{}, hello_purpose::compare);
   }
   return merged;

@@ -28,9 +28,8 @@ void vote_ledger::add(const member_ptr& member, instant now) {
 }
 
 void vote_ledger::end_unreachable_period(entry& entry, instant now) const {
-  // If the member was unreachable for `lease_` or longer, others may have counted our vote to exclude it. We must not
-  // support the member until that vote has expired. After a shorter time no such vote exists, so we may support the
-  // member immediately.
+  // If the member was unreachable for `lease_` or longer, do not vote for it until our vote against it has expired,
+  // because other members may still count that vote. After a shorter time, they cannot have counted such a vote.
   if (entry.unreachable_since && *entry.unreachable_since + lease_ <= now) {
     entry.support_withheld_until = now + long_lease();
   }
@@ -83,9 +82,9 @@ std::vector<vote_ledger::statement> vote_ledger::statements_for(const member& re
         out.push_back({other.member, fact::removed, /*with_address=*/false, other.revision});
       }
     } else if (other.unreachable_since) {
-      // If the receiver has only just become reachable, it may have been on the same side of a partition as `other`.
-      // Give it one lease to compare member tables with us first. Otherwise our statement would make the receiver
-      // briefly mark `other` as unreachable, although it can reach `other`.
+      // Report `other` as unreachable, but wait for `lease_` if the receiver has only just become reachable. The two
+      // may have been on the same side of a partition, and our report would make the receiver wrongly mark `other` as
+      // unreachable. The wait lets us compare member tables first.
       if (voter.reachable_since <= *other.unreachable_since || voter.reachable_since + lease_ <= now) {
         out.push_back({other.member, fact::unreachable, /*with_address=*/has_never_confirmed, other.revision});
       }
@@ -114,8 +113,8 @@ void vote_ledger::handle_confirmation(const member& from, std::span<const statem
   entry& voter = members_.at(from.key);
   voter.met_at = voter.met_at.value_or(now);
   for (const statement& statement : statements) {
-    // Skip the statement if its subject's state has changed since we sent the ping. For example, the voter's answer may
-    // have carried later news about the subject.
+    // Ignore the confirmation if the member that it is about has changed state since we sent the ping. For example, the
+    // answer itself may have carried newer gossip about that member.
     const auto subject = members_.find(statement.subject->key);
     if (subject == members_.end() || subject->second.revision != statement.revision) continue;
     voter_view& view = voter.views[statement.subject->key];
@@ -153,13 +152,13 @@ bool vote_ledger::outvotes(const entry& rival, instant now, const Agrees& agrees
   for (const auto& [key, voter] : members_) {
     if (&voter == &rival) continue;
     const bool is_in_favour = agrees(voter, voter.stopped_at.value_or(now));
-    // A stopped voter keeps the vote that it had when it stopped. If that vote is in our favour, we drop it at once. If
-    // it is against us, we count it for one more lease, because the rival may still be using it.
+    // Skip a voter whose process has exited. But if its last vote was against us, keep counting that vote until it
+    // expires, because `rival` may still rely on it.
     if (voter.stopped_at && (is_in_favour || *voter.stopped_at + long_lease() < now)) continue;
-    // A vote in our favour counts only if the voter is certainly in the rival's table. Only then does the rival count
-    // the same vote against itself.
-    // A vote against us does not count if we added the voter after our last message to the rival. The rival then cannot
-    // know that the voter is in our table, so it does not count the vote either.
+    // Count votes so that we and `rival` cannot both win:
+    // - A vote for us counts only if `rival` certainly knows the voter, and so counts that vote against itself.
+    // - A vote against us is skipped if we added the voter after our last message to `rival`. Then `rival` cannot know
+    //   that we know the voter, so it skips that vote too.
     if (is_in_favour ? voter.removed_at || !rival.view_of(voter).knows : rival.last_sent_at < voter.added_at) continue;
     lead += is_in_favour ? 1 : -1;
     if (voter.member->address.compare(lowest_address) < 0) {
@@ -171,8 +170,8 @@ bool vote_ledger::outvotes(const entry& rival, instant now, const Agrees& agrees
 }
 
 bool vote_ledger::is_supported_against(const entry& rival, instant now) const {
-  // Skip counting the votes if the rival cannot have concluded that we have stopped serving: it has never pinged us, or
-  // we added it within the last lease, or it still supports us.
+  // No count is needed if the member `rival` cannot have decided to take over our work: it has never pinged us, or we
+  // added it less than `lease_` ago, or its vote for us is still valid.
   if (!rival.has_pinged_us || now <= rival.added_at + lease_ || now <= rival.supports_until) return true;
   return outvotes(rival, now, [](const entry& voter, instant time) { return time <= voter.supports_until; });
 }
@@ -218,7 +217,8 @@ bool vote_ledger::settle_removals(instant now) {
   }
   for (const std::uint64_t key : expired) forget(key);
 
-  // Removed members may vote for each other, so they are forgotten together or not at all.
+  // Forget the removed members that may still be running either all together or not at all, because they may vote for
+  // each other.
   const auto is_confirmed = [&](std::uint64_t key) { return is_removal_confirmed(members_.at(key), now); };
   const auto is_outvoted = [&](std::uint64_t key) {
     const entry& removed = members_.at(key);

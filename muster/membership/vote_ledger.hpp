@@ -36,7 +36,7 @@ class vote_ledger {
     member_ptr subject;
     fact kind{};
     bool with_address{false};   ///< include the subject's address, because the voter may not know it yet
-    std::uint64_t revision{0};  ///< the subject's `entry::revision` when the statement was made
+    std::uint64_t revision{0};  ///< detects whether the subject's state has changed since; see `entry::revision`
   };
 
   vote_ledger(std::string own_address, duration lease) : own_address_{std::move(own_address)}, lease_{lease} {}
@@ -54,20 +54,21 @@ class vote_ledger {
 
   // --- messages ---
 
-  /// The statements for the next ping to a member, least recently confirmed first.
+  /// Returns the facts about other members that the next ping asks `receiver` to confirm, least recently confirmed
+  /// first.
   [[nodiscard]] std::vector<statement> statements_for(const member& receiver, instant now) const;
-  /// Call this for each message that can carry gossip. From then on, `to` may know any member that is now in our table.
-  /// In our count against `to`, we ignore a vote against us if we added the voter after the last such message.
+  /// Records that a message that can carry gossip was sent to `to`, which may therefore know every member now in our
+  /// table. It cannot know about members that we add later, so `outvotes` ignores their votes against us.
   void record_sent(const member& to, instant now);
   /// Records that `from` has pinged us, and that it knows the members that its ping names. `mentioned` holds their
   /// keys.
   void handle_ping(const member& from, std::span<const std::uint64_t> mentioned);
   /// Records that `from` has confirmed these statements by answering the ping that carried them. The caller must first
-  /// apply the answer's news to the table.
+  /// apply the gossip in that answer to the member table.
   void handle_confirmation(const member& from, std::span<const statement> statements, instant sent_at, instant now);
   void handle_support(const member& from, instant sent_at);
-  /// Whether we must not vote for `from` yet, because a third member may still count our earlier vote to exclude
-  /// `from`.
+  /// Whether we must not vote for `from` yet. We voted against it while it was unreachable, and a third member may
+  /// still be counting that vote.
   [[nodiscard]] bool must_withhold_support(const member& from, instant now) const;
 
   // --- decisions ---
@@ -76,15 +77,15 @@ class vote_ledger {
   /// Marks an unreachable member as silenced (certain to have stopped serving) if the votes prove that. Returns whether
   /// the member is silenced. It stays silenced until it is reachable again.
   [[nodiscard]] bool try_silence(const member& member, instant now);
-  /// Whether the votes allow this participant to serve. That requires two things:
-  /// - no other member can have concluded that this participant has stopped serving;
-  /// - no member that this participant has silenced is able to serve.
+  /// Whether the votes allow this process to keep doing majority-only work. That requires two things:
+  /// - no other member can have concluded that it may take over this process's work;
+  /// - no member whose work this process may take over can still get enough votes to continue.
   [[nodiscard]] bool allows_serving(instant now) const;
-  /// Forgets the removed members that can no longer affect a vote. Returns false if this participant can never outvote
-  /// one of the removed members, which may then still be serving.
+  /// Forgets the removed members that can no longer affect a vote. Returns false if the votes can never prove that some
+  /// removed member has stopped working.
   [[nodiscard]] bool settle_removals(instant now);
-  /// Returns, and clears, the removed members that `settle_removals` has found to be outvoted. These members can no
-  /// longer get enough votes to serve.
+  /// Returns and clears the list of removed members that can no longer get enough votes to keep working.
+  /// `settle_removals` fills that list.
   [[nodiscard]] std::vector<member_ptr> take_outvoted() { return std::exchange(outvoted_, {}); }
   /// The next time after `now` at which `allows_serving` may turn false.
   [[nodiscard]] instant next_expiry(instant now) const;
@@ -93,33 +94,34 @@ class vote_ledger {
   /// What we know about a voter's opinion of one other member.
   struct voter_view {
     bool knows{false};                  ///< the voter has the other member in its table
-    instant stated_at{instant::min()};  ///< when we sent the latest statement that the voter confirmed
-    std::uint64_t revision{0};          ///< the revision in that statement
+    instant stated_at{instant::min()};  ///< send time of the last ping about that member that the voter answered
+    std::uint64_t revision{0};          ///< the other member's `entry::revision` that the voter last confirmed
     instant first_confirmed_at;         ///< when the voter first confirmed this revision
-    /// From this time until `excludes_until`, the voter does not support the other member.
+    /// From this time until `excludes_until`, the voter is known not to vote for the other member.
     instant excludes_from{instant_never};
     instant excludes_until{instant::min()};
   };
   struct entry {
     member_ptr member;
-    std::uint64_t revision{1};  ///< rises when the member's state changes; this invalidates earlier statements
+    std::uint64_t revision{1};  ///< rises when the member's state changes, so that outdated confirmations are ignored
     instant added_at;
     instant reachable_since;
     std::optional<instant> unreachable_since;
     std::optional<instant> stopped_at;
     std::optional<instant> removed_at;
-    std::optional<instant> met_at;  ///< when this member first answered our ping; since then it treats us as a rival
-    bool has_pinged_us{false};      ///< A member that has never pinged us cannot conclude that we have stopped serving.
+    std::optional<instant> met_at;  ///< when this member first answered our ping, which proves that it knows us
+    /// Whether this member has ever pinged us. If not, it cannot conclude that it may take over our work.
+    bool has_pinged_us{false};
     bool is_silenced{false};
     instant last_sent_at{instant::min()};
-    instant supports_until{instant::min()};  ///< when this member's support for us expires
+    instant supports_until{instant::min()};  ///< when this member's vote for us expires
     instant support_withheld_until{instant::min()};
-    std::map<std::uint64_t, voter_view> views;  ///< its views of other members, by their keys
+    std::map<std::uint64_t, voter_view> views;  ///< what this member knows of each other member, by `member::key`
 
     [[nodiscard]] voter_view view_of(const entry& other) const;
   };
 
-  /// One lease plus a margin for clock drift between members.
+  /// The lifetime of a vote, plus a margin for clock drift between members.
   [[nodiscard]] duration long_lease() const noexcept { return lease_ * 21 / 20; }
   void end_unreachable_period(entry& entry, instant now) const;
   /// Whether the voters on our side outvote those on the side of the member `rival`. `agrees(voter, time)` says if the

@@ -17,8 +17,8 @@ namespace muster {
 /// cheap to copy, and any thread may use it.
 class any_listing {
  public:
-  /// A subscriber may stop before the receptionist learns of it. This flag keeps the listings that are sent to it in
-  /// the meantime from becoming dead letters; see conflated_ref.hpp.
+  /// Keeps listings from becoming dead letters when they are sent to a subscriber that has stopped. That can happen
+  /// until the receptionist learns of the stop; see conflated_ref.hpp.
   static constexpr bool is_subscription_update = true;
 
   struct entry {

@@ -43,9 +43,9 @@ class cluster_directory::listener final : public cluster::registration_observer 
     for (const auto& update : news.nodes) {
       out.reachability_changes.push_back({cluster::to_origin(update.node), state_of(update.state)});
     }
-    // With the option `keep_majority`, a node stops serving while it cannot be sure of a majority. Report this node as
-    // unreachable for that time. The optional `news.serves` holds the new state, if the state has changed.
-    // The receptionist always knows its own node as incarnation 0, even after a rejoin.
+    // Report this node itself as unreachable while it is not serving, which means that `keep_majority` is on and the
+    // node cannot confirm a majority. `news.serves` is set only when that state changes. The report uses incarnation 0,
+    // because the receptionist identifies its own node that way, even after a rejoin.
     if (news.serves) {
       out.reachability_changes.push_back(
           {{self_, gossip::incarnation{0}},
@@ -123,7 +123,8 @@ void cluster_directory::attach(std::function<void(directory_update)> on_update) 
 
 void cluster_directory::detach() {
   listener_->set_callback(nullptr);
-  // The node is not ready until the listings are complete. End that wait, because this receptionist has stopped.
+  // Report the listings as complete. The node waits for this report before it becomes ready, and a stopped receptionist
+  // would never send it.
   handle_complete_view();
   node_->post([observer = listener_](cluster::registrations& registrations) {
     registrations.stop_observing(*observer);

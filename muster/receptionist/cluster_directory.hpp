@@ -9,8 +9,9 @@
 
 namespace muster::receptionist {
 
-/// The directory of a cluster node. It passes local registrations to the node, which sends them to its peers. It also
-/// reports the registrations of other nodes to the receptionist. It can be used before the node has joined.
+/// Connects the receptionist to a cluster node. It passes local registrations to the node, which sends them to its
+/// peers. It also reports the registrations of other nodes to the receptionist. It can be used before the node has
+/// joined.
 ///
 /// No other object may register anything with the same node, because `attach` and `detach` withdraw all of that node's
 /// registrations. If the node rejoins under a new incarnation, the registrations carry over and the receptionist sees

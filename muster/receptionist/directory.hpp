@@ -40,13 +40,13 @@ struct late_refusal {
 
 /// One batch of changes that a directory reports to the receptionist.
 struct directory_update {
-  static constexpr bool skips_dead_letter = true;  ///< is dropped silently if the receptionist has stopped
+  static constexpr bool skips_dead_letter = true;  ///< no dead letter results if the receptionist has stopped
   static constexpr bool may_run_inline = true;     ///< the receptionist may handle it on the sender's thread
 
   std::vector<gossip::change> changes{};
   std::vector<reachability> reachability_changes{};
-  /// The receptionist withdraws these registrations and logs an error. It sends no refusal, because it may already have
-  /// answered `registered`.
+  /// Local registrations that the cluster node refused after `add` had accepted them. The receptionist withdraws them
+  /// and logs an error. It sends no `register_refused`, because it may already have answered `registered`.
   std::vector<late_refusal> refused{};
   /// Says that the directory has closed: it accepts no more registrations.
   struct closing {
@@ -99,7 +99,8 @@ class directory {
   /// `invalid_argument`, and then changes nothing. Some limits are checked only later, by the `cluster::node`. A
   /// registration that exceeds one of those is reported in `directory_update::refused`.
   [[nodiscard]] virtual result<void> add(const gossip::shared_text& key, const gossip::entry& entry) = 0;
-  /// Removes a registration that `add` accepted. Does nothing if the node refused that registration later.
+  /// Removes a local registration that `add` accepted. Does nothing if the cluster node has since refused it because of
+  /// a limit.
   virtual void remove(const gossip::shared_text& key, const gossip::entry& entry) = 0;
   /// True if the directory accepts registrations now. It can become true before `directory_update::reopened` arrives.
   [[nodiscard]] virtual bool is_open() const { return true; }
@@ -107,7 +108,8 @@ class directory {
   /// a key's registrations only after a call of `follow`. Any thread may call these two functions.
   [[nodiscard]] virtual bool is_guest() const { return false; }
   virtual void follow(const gossip::shared_text& /*key*/) const {}
-  /// Returns the listings' initial state, which holds until an update changes it. It is called once, before `attach`.
+  /// Returns whether the listings start out complete. That state holds until a `directory_update` changes it. It is
+  /// called once, before `attach`.
   [[nodiscard]] virtual cluster::view_state begin_view() { return cluster::view_state::complete; }
   /// Called when the receptionist has published complete listings.
   virtual void handle_complete_view() {}

@@ -12,7 +12,7 @@
 
 namespace muster::receptionist {
 
-/// Buffers the messages of one target. The queue closes when its last message has left.
+/// Buffers the messages of one router or topic. The queue closes once it is empty again.
 class early_messages::queue {
  public:
   struct message {
@@ -32,8 +32,8 @@ class early_messages::queue {
   [[nodiscard]] bool is_closed() const noexcept { return owner_ != nullptr && target_ == nullptr; }
 
   void add(message kept) {
-    // A shutdown waits for buffered messages. So during a shutdown, do not start a new wait for a missing service: a
-    // timer that keeps sending to that service would delay the shutdown again and again.
+    // During a shutdown, do not start a new wait for a missing service. The shutdown waits for buffered messages, so a
+    // timer that keeps sending to that service would delay it again and again.
     const bool is_too_late = messages_.empty() && owner_->kernel_->is_settling() && kept.rule == if_none::waits;
     if (is_too_late) kept.rule = if_none::gives_up;
     if (!owner_->has_room()) return target_->publish_unrouted();
@@ -43,21 +43,22 @@ class early_messages::queue {
     messages_.push_back(std::move(kept));
   }
 
-  /// Whether a message could leave the queue now.
+  /// True if the queue should be flushed now: a receiver or the complete listing that it waits for has arrived, or the
+  /// queue is closed.
   [[nodiscard]] bool is_due() const {
     return is_closed() || (awaits_listing_ && !target_->is_gathering()) ||
            (awaits_receiver_ && !target_->receivers().empty());
   }
 
-  /// Sends the messages that now have a receiver. Returns the current receivers, none of which is still waiting for a
-  /// buffered broadcast.
+  /// Sends the buffered messages that now have a receiver, and returns the current receivers. A message that the caller
+  /// then sends to them cannot overtake a buffered broadcast.
   std::vector<any_ref> advance(bool is_last_chance) {
     if (target_ == nullptr) return {};
     round now{.is_gathering = target_->is_gathering(), .is_last = is_last_chance};
     std::vector<any_ref> receivers = target_->receivers();
     now.has_receivers = !receivers.empty();
-    // Only newly discovered remote actors get the buffered copies. A new local actor must have registered after the
-    // messages were sent.
+    // Send buffered broadcasts only to newly discovered remote actors. Local registrations are known at once, so a new
+    // local actor must have registered after those messages were sent.
     for (const any_ref& receiver : receivers) {
       const bool is_new = receiver.is_remote() && served_.emplace(receiver.address().node, receiver.path()).second;
       if (is_new) now.newcomers.push_back(receiver);
@@ -113,14 +114,15 @@ class early_messages::queue {
   early_messages* owner_{nullptr};
   std::shared_ptr<const target> target_;
   std::list<message> messages_;
-  // The remote receivers that have been sent the buffered copies, by node and path. The actors' incarnations are left
-  // out, because a path router learns them only later.
+  // The remote receivers that have been sent the buffered broadcasts, by node and path. The actors' incarnations are
+  // left out, because a path router learns them only later.
   std::set<std::pair<actor_node, std::string>> served_;
   bool awaits_receiver_{false};
   bool awaits_listing_{false};
 };
 
-/// Waits for a queue's receivers. It is a `routed_ask`, so that a stopping node waits for it as for any other ask.
+/// Flushes a queue of buffered messages when their receivers become known or `wait_max` passes. It derives from
+/// `routed_ask` so that a stopping node waits for it, as it does for any ask.
 class early_messages::waiter final : public routed_ask {
  public:
   waiter(std::shared_ptr<early_messages> owner, std::shared_ptr<shared_queue> kept)

@@ -21,7 +21,7 @@ namespace muster::receptionist {
 /// for one key or topic in order. Thread-safe.
 class early_messages : public std::enable_shared_from_this<early_messages> {
  public:
-  static constexpr std::size_t count_max = 10'000;  ///< the limit on buffered messages, for all targets together
+  static constexpr std::size_t count_max = 10'000;  ///< the most buffered messages, over all routers and topics
   static constexpr duration wait_max = std::chrono::seconds{5};
 
   /// The interface of a router or a topic whose messages are buffered. Its functions may be called on any thread.
@@ -56,7 +56,8 @@ class early_messages : public std::enable_shared_from_this<early_messages> {
   /// Sends a message to the known receivers. Also buffers it for the remote receivers that this node discovers while it
   /// is still gathering registrations. Returns the number of copies sent so far.
   std::size_t send_to_all(std::unique_ptr<const target> to, copy_sender send);
-  /// Sends the buffered messages. Call it before sending to a receiver directly, to preserve the order.
+  /// Sends the messages that are buffered for this key and type. Call it before sending to a receiver directly, so that
+  /// the new message does not overtake them.
   void handle_receiver(const any_key& key, const actor_kernel::message_type& type);
 
   [[nodiscard]] bool has_had_receiver(const any_key& key) const noexcept;
@@ -69,14 +70,15 @@ class early_messages : public std::enable_shared_from_this<early_messages> {
   using shared_queue = actor_kernel::guarded<queue>;
   using queue_map = std::map<std::pair<any_key, const actor_kernel::message_type*>, std::shared_ptr<shared_queue>>;
 
-  /// Calls `change` with the target's queue, and first creates that queue if necessary.
+  /// Calls `change` with the message queue of the router or topic `to`. Creates that queue if necessary.
   void with_queue(std::unique_ptr<const target> to, const std::function<void(queue&)>& change);
 
   const std::shared_ptr<actor_kernel::kernel_state> kernel_;
   actor_kernel::guarded<queue_map> queues_;  // lock order: a queue's own lock first, then this one
   std::atomic<std::size_t> count_{0};
-  /// The hashes of keys that have had a receiver. The size is fixed, because a program may create a key for each
-  /// customer. If a collision evicts a key, that key's messages are buffered again.
+  /// The hashes of keys that have had a receiver, so that their messages no longer need to wait for a first one. The
+  /// array has a fixed size, because a program may create any number of keys. If a hash collision evicts a key, that
+  /// key's messages are buffered again.
   std::array<std::atomic<std::uint64_t>, 1024> known_{};
 };
 

@@ -15,7 +15,8 @@ constexpr std::size_t chunk_rows_target = 128;
 /// A chunk with fewer rows than this is merged with the next one, so that removals do not leave many tiny chunks.
 constexpr std::size_t chunk_rows_min = 32;
 
-/// Returns true if `visit(origin)` is true for any origin in the symmetric difference of `a->origins` and `b->origins`.
+/// Calls `visit` for the nodes that are unreachable in only one of `a` and `b`. Returns true as soon as a call returns
+/// true.
 template <typename Visit>
 bool any_of_difference(const unreachable_origins* a, const unreachable_origins* b, Visit&& visit) {
   const std::span<const origin_ptr> left = a ? std::span{a->origins} : std::span<const origin_ptr>{};
@@ -67,8 +68,8 @@ class builder {
   std::vector<row> rows_;
 };
 
-/// Identifies the rows of a snapshot whose origins were removed from the cluster. Only a few such origins have rows at
-/// any time, so a linear search among them is enough.
+/// Identifies a snapshot's rows that belong to nodes that were removed from the cluster. Only a few removed nodes have
+/// rows at any time, so a linear search among them is enough.
 class hidden_rows {
  public:
   hidden_rows(const snapshot_ptr& snapshot, const unreachable_ptr& unreachable) {
@@ -80,8 +81,7 @@ class hidden_rows {
   [[nodiscard]] bool contains(const row& value) const noexcept {
     return !origins_.empty() && std::ranges::find(origins_, value.origin) != origins_.end();
   }
-  /// True if any of `rows` belongs to a removed origin. The rows of one origin are adjacent, so a binary search finds
-  /// them.
+  /// True if any of `rows` belongs to a removed node. It uses a binary search, because the rows are sorted by node.
   [[nodiscard]] bool any_in(std::span<const row> rows) const noexcept {
     return std::ranges::any_of(origins_, [&](const origin_ptr& removed) {
       const auto found = std::ranges::lower_bound(rows, row{removed, {}, 0, {}});
@@ -121,7 +121,8 @@ std::strong_ordering compare_content(const row& a, const row& b) noexcept {
   return a.type.is_same_block(b.type) ? std::strong_ordering::equal : a.type <=> b.type;
 }
 
-/// False for an actor of another node whose message type has no name. Such a row matches no message type.
+/// Returns whether the registration can match a requested message type. It cannot if the actor is on another node and
+/// its message type has no name.
 bool has_matchable_type(const row& value) noexcept { return value.origin->is_own || !value.type.empty(); }
 
 }  // namespace

@@ -20,20 +20,20 @@ namespace muster::receptionist {
 
 class row_resolver;
 
-/// An *origin*: one incarnation of a node. All `row`s of that incarnation share this record.
+/// Describes an *origin*: the node incarnation on which an actor was registered. All registrations (`row`s) of that
+/// incarnation share this record.
 struct origin_record : boost::intrusive_ref_counter<origin_record> {
   origin_record(gossip::origin_id origin, bool is_this_node, std::shared_ptr<row_resolver> shared_resolver);
 
   const gossip::origin_id id;
   const bool is_own;  ///< true for this node
-  /// Needed to turn rows into refs; may be null in tests.
+  /// Turns this node incarnation's registrations into actor refs; may be null in tests.
   const std::shared_ptr<row_resolver> resolver;
 };
 using origin_ptr = boost::intrusive_ptr<const origin_record>;
 
-/// One registration under a key. Rows are sorted by node and then path, so the order is the same on all nodes. If a
-/// removed node rejoins, it gets a new `origin_record`, possibly with the same id. Even then, each record's rows are
-/// adjacent.
+/// One registration under a key. Rows are sorted by node and then path, so the order is the same on all nodes. The rows
+/// of one `origin_record` are always adjacent, even if a node has rejoined and has two records with the same id.
 struct row {
   origin_ptr origin;
   gossip::shared_text path;
@@ -44,7 +44,7 @@ struct row {
   friend std::strong_ordering operator<=>(const row& a, const row& b) noexcept;
 };
 
-/// The addition or removal of a row.
+/// The addition or removal of one registration.
 struct edit {
   row value;
   bool is_removal{false};
@@ -53,7 +53,8 @@ struct edit {
 /// The origins (node incarnations) that cannot be reached now. A null pointer stands for the empty set.
 struct unreachable_origins : boost::intrusive_ref_counter<unreachable_origins> {
   std::vector<origin_ptr> origins;  ///< sorted by pointer
-  /// Origins that were removed from the cluster, also sorted by pointer. New snapshots leave out their rows.
+  /// The node incarnations that were removed from the cluster, sorted by pointer. New snapshots leave out their
+  /// registrations.
   std::vector<origin_ptr> gone;
 
   [[nodiscard]] bool contains(const origin_ptr& origin) const noexcept;
@@ -61,7 +62,7 @@ struct unreachable_origins : boost::intrusive_ref_counter<unreachable_origins> {
 };
 using unreachable_ptr = boost::intrusive_ptr<const unreachable_origins>;
 
-/// True if both sets have the same `origins`. It does not compare `gone`.
+/// True if `a` and `b` list the same unreachable nodes. The removed nodes (`gone`) are not compared.
 [[nodiscard]] bool same_origins(const unreachable_origins* a, const unreachable_origins* b);
 
 /// Up to 256 consecutive rows of a `key_snapshot`. Successive snapshots of a key share their unchanged chunks.
@@ -71,8 +72,8 @@ class chunk final : public counted_array<chunk, row> {
   [[nodiscard]] static pointer from_rows(std::span<row> rows);
 
   ~chunk() = default;
-  /// True if all rows have the same message type. A row of another node whose type name is empty makes this false,
-  /// because its type is unknown. The answer is cached in the spare bit of `counted_array`.
+  /// True if all rows are known to have the same message type. A remote actor's row without a type name has an unknown
+  /// type, and makes the result false. The result is precomputed, and stored as the flag of `counted_array`.
   [[nodiscard]] bool has_one_type() const noexcept { return is_marked(); }
 
  private:
@@ -103,11 +104,12 @@ class snapshot_view {
 /// inline without a chunk.
 class key_snapshot final : public counted_array<key_snapshot, chunk_ptr> {
  public:
-  /// Returns `base` with the sorted `edits` applied, and without its rows of the origins in `unreachable->gone`. Edits
+  /// Returns `base` with the sorted `edits` applied, and without the rows of removed nodes (`unreachable->gone`). Edits
   /// may remove only rows that `base` has, and add only rows that it lacks. Returns null if no row is left.
   [[nodiscard]] static pointer merged(const gossip::shared_text& key, const pointer& base, std::span<const edit> edits,
                                       unreachable_ptr unreachable);
-  /// Like `merged`, but faster for the common case of a single edit.
+  /// Returns `base` with one row added or removed. This is a faster form of `merged` for the common case of a single
+  /// edit.
   [[nodiscard]] static pointer merged_with(const gossip::shared_text& key, const pointer& base, const row& value,
                                            bool is_removal, unreachable_ptr unreachable);
 
@@ -120,8 +122,8 @@ class key_snapshot final : public counted_array<key_snapshot, chunk_ptr> {
     return unreachable_ == nullptr || !unreachable_->contains(registration.origin);
   }
   [[nodiscard]] bool has_rows_of(const origin_ptr& origin) const noexcept;
-  /// True if the rows differ in their message types, or if a remote row's type has no name. The answer is cached in the
-  /// spare bit of `counted_array`.
+  /// True unless all rows are known to have the same message type. A remote actor's row without a type name has an
+  /// unknown type. The result is precomputed, and stored as the flag of `counted_array`.
   [[nodiscard]] bool is_mixed() const noexcept { return is_marked(); }
   [[nodiscard]] const row& front() const noexcept;
   [[nodiscard]] const unreachable_ptr& unreachable() const noexcept { return unreachable_; }
@@ -146,7 +148,8 @@ class key_snapshot final : public counted_array<key_snapshot, chunk_ptr> {
     }
   }
 
-  /// Visits at least one row of each type. In a chunk with a single type it visits only the first row.
+  /// Calls `visit` with at least one row of each message type. If all rows of a chunk have the same type, only the
+  /// first is visited.
   template <typename Visit>
   void for_each_type(Visit&& visit) const {
     for (std::size_t i = 0; i < chunk_count(); ++i) {
@@ -167,11 +170,12 @@ class key_snapshot final : public counted_array<key_snapshot, chunk_ptr> {
   key_snapshot(gossip::shared_text key, std::size_t row_count, unreachable_ptr unreachable) noexcept;
 
   [[nodiscard]] static pointer from_row(const gossip::shared_text& key, row value, unreachable_ptr unreachable);
-  /// True if the only row is stored inline.
+  /// True if the snapshot has a single row, which it stores inline instead of in a chunk.
   [[nodiscard]] bool is_single() const noexcept;
   [[nodiscard]] std::size_t chunk_count() const noexcept;
   [[nodiscard]] std::span<const row> rows_of(std::size_t chunk_number) const noexcept;
-  /// The chunk's rows, or only its first row if they all have one type.
+  /// Returns enough of the chunk's rows to cover all its message types: the first row if there is only one type, and
+  /// otherwise all rows.
   [[nodiscard]] std::span<const row> rows_covering_types(std::size_t chunk_number) const noexcept;
 
   friend bool same_content(const pointer& a, const pointer& b) noexcept;
@@ -191,9 +195,11 @@ class key_snapshot final : public counted_array<key_snapshot, chunk_ptr> {
 };
 using snapshot_ptr = key_snapshot::pointer;
 
-/// True if replacing `rows.unreachable()` with `unreachable` would drop a row or change a row's reachability.
+/// True if the snapshot would change under the new set of `unreachable` nodes: a row would be dropped, or its
+/// reachability would change.
 [[nodiscard]] bool reachability_differs(const key_snapshot& rows, const unreachable_origins* unreachable) noexcept;
-/// Returns a copy of `rows` that uses the set `unreachable`, or `rows` itself if no row would be affected.
+/// Returns a copy of the snapshot that reflects the new set of `unreachable` nodes, or `rows` itself if no row is
+/// affected.
 [[nodiscard]] snapshot_ptr with_unreachable(const snapshot_ptr& rows, const unreachable_ptr& unreachable);
 
 /// True if both snapshots have the same registrations and reachability. For speed, it skips the chunks that they share.

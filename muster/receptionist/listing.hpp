@@ -78,8 +78,8 @@ class ref_list {
 /// it.
 template <typename T>
 struct listing {
-  /// A subscriber may stop before the receptionist learns of it. This flag keeps the listings that are sent to it in
-  /// the meantime from becoming dead letters; see conflated_ref.hpp.
+  /// Keeps listings from becoming dead letters when they are sent to a subscriber that has stopped. That can happen
+  /// until the receptionist learns of the stop; see conflated_ref.hpp.
   static constexpr bool is_subscription_update = true;
 
   service_key<T> key;
@@ -90,8 +90,9 @@ struct listing {
   listing(const any_key& listed_key, const receptionist::snapshot_ptr& rows, bool is_whole = true)
       : key{listed_key}, refs{rows, ref_list<T>::which::reachable}, all_refs{rows, ref_list<T>::which::all} {
     refs.is_complete_ = is_whole;
-    // The listing omits actors that are registered with a type other than T. Log these mismatches here, because the
-    // refs are built only on first access. `is_mixed` means that the rows may differ in their types.
+    // Log the actors that the listing omits because they are registered with a type other than T. This cannot wait
+    // until the refs are built, which happens only on first access. `is_mixed` means that the rows may differ in their
+    // types.
     if (rows && (rows->is_mixed() || rows->front().type.view() != message_name<T>)) {
       receptionist::typed_rows<T>::log_type_mismatches(*rows);
     }

@@ -67,7 +67,8 @@ class typed_channel final : public listing_channel {
   }
   bool tell_change(const any_key& key, const snapshot_ptr& before, const snapshot_ptr& rows,
                    bool is_complete) const override {
-    // Only a `listing<T>` can skip a change. An `any_listing` shows the actors of every message type.
+    // For a `listing<T>`, send nothing if the change affects only actors of other message types. An `any_listing` shows
+    // all types, so it is always sent.
     if constexpr (requires { typename decltype(Listing::key)::message_type; }) {
       using requested_type = typename decltype(Listing::key)::message_type;
       if (!differs_for_type(before, rows, message_name<requested_type>)) {
@@ -84,7 +85,7 @@ class typed_channel final : public listing_channel {
   conflated_ref<Listing> to_;
 };
 
-/// The `listing_sender` for the message types `Listing` and `Rejected`.
+/// Sends listings as messages of type `Listing`, and rejections of subscriptions as messages of type `Rejected`.
 template <typename Listing, typename Rejected>
 class typed_sender final : public listing_sender {  // NOLINT(cppcoreguidelines-virtual-class-destructor): is final
  public:

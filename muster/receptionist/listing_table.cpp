@@ -92,7 +92,7 @@ std::vector<gossip::entry> listing_table::own_entries(const any_key& key, const 
 }
 
 std::vector<gossip::registration> listing_table::own_registrations() const {
-  // `for_each` requires that no resize is in progress.
+  // Finish any resize of the hash table, because `for_each` cannot run during one.
   while (!published_->try_finish_resize(std::numeric_limits<std::size_t>::max() / 2)) {
   }
   std::set<std::pair<any_key, row>> own_rows;
@@ -162,7 +162,7 @@ std::vector<gossip::origin_id> listing_table::hide_removed_origins(const directo
     if (incoming.vanished) {
       ++it->second;
     } else {
-      // The update adds a registration of the removed node. So that node has rejoined, and must not be hidden.
+      // Do not hide this node's rows: the update also adds a registration of the node, so the node has rejoined.
       it = rows_lost.erase(it);
       it = rows_lost.end();
     }
@@ -171,7 +171,7 @@ std::vector<gossip::origin_id> listing_table::hide_removed_origins(const directo
     const auto found = origins_.find(origin);
     if (lost_count == 0 || lost_count != found->second.row_count) continue;
     hide(found->second.record);
-    // If the node rejoins, it gets a new `origin_record`, so its new rows are not hidden.
+    // Forget the hidden record. If the node rejoins, it then gets a new `origin_record`, whose rows are visible.
     origins_.erase(found);
     out.push_back(origin);
   }
@@ -316,13 +316,13 @@ void listing_table::collect_notice(const any_key& key, const snapshot_ptr& befor
   const auto found = subscriptions_.find(key);
   if (found == subscriptions_.end()) return;
   notice key_notice{key, after, {}};
-  // A node can be removed and rejoin with the same registrations between two calls of `poll_notices`. The new snapshot
-  // is then a different object with the same content, which must cause no notice. In that case the node's old rows are
-  // still hidden. So while any rows are hidden, compare contents instead of pointers.
+  // While the rows of a removed node are still hidden, compare snapshots by content instead of by pointer. That node
+  // may have rejoined with the same registrations since the last `poll_notices`. The new snapshot is then a different
+  // object with the same content, and subscribers must not be notified.
   const bool is_hiding = unreachable_ && !unreachable_->gone.empty();
   for (auto& [id, last_sent] : found->second) {
-    // Comparing pointers is also not enough if the subscriber last saw a snapshot other than `before`. For example, it
-    // may have subscribed during this turn and received an unpublished snapshot.
+    // Compare by content if the subscriber last received a snapshot other than `before`. For example, it may have
+    // subscribed during this turn and received an unpublished snapshot.
     const bool differs =
         last_sent != after && (last_sent == before && !is_hiding ? after != before : !same_content(last_sent, after));
     snapshot_ptr previous = std::exchange(last_sent, after);

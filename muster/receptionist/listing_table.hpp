@@ -43,7 +43,8 @@ class listing_table {
     std::size_t subscribers_total_max{10'000};
   };
 
-  /// `own_name` is this node's name. `resolver` may be null if no `actor_ref` is built from a row.
+  /// `own_name` is this node's name. `resolver` turns registrations into `actor_ref`s, and may be null if no refs are
+  /// needed.
   listing_table(const bounds& settings, std::shared_ptr<snapshot_table> snapshots, gossip::node_id own_name,
                 std::shared_ptr<row_resolver> resolver);
   listing_table(const listing_table&) = delete;
@@ -56,7 +57,8 @@ class listing_table {
   /// Adds a local registration. Returns false if the entry is already registered.
   bool add_own(const any_key& key, const gossip::entry& entry);
   bool remove_own(const any_key& key, const gossip::entry& entry);
-  /// Like `add_own` and `remove_own`, but without checking whether the entry exists. The caller must already know that.
+  /// These functions add or remove a local registration without looking it up first. The caller must ensure that an
+  /// added entry is new, and that a removed entry exists.
   void add_own_unchecked(const any_key& key, gossip::entry entry) {
     record_edit(key, own_row(std::move(entry)), /*is_removal=*/false);
   }
@@ -75,12 +77,12 @@ class listing_table {
   struct pending_update {
     directory_update update;
     std::size_t next{0};  ///< the index of the next change
-    /// The removed nodes whose rows the first call of `handle_some` has hidden. Their entries in `update.changes` are
-    /// skipped.
+    /// The removed nodes whose registrations the first call of `handle_some` took out of the listings all at once.
+    /// Their individual removals in `update.changes` are therefore skipped.
     std::optional<std::vector<gossip::origin_id>> hidden{};
   };
-  /// Like `handle`, but applies at most `changes_max` changes. Returns true when the whole update is applied. The table
-  /// ignores `batch.update.refused`; the caller must withdraw those registrations.
+  /// Applies up to `changes_max` more changes of a directory update. Returns true when the whole update is applied. The
+  /// table ignores `batch.update.refused`; the caller must withdraw those registrations.
   bool handle_some(pending_update& batch, std::size_t changes_max);
 
   /// The key's snapshot, including unpublished changes; null if it is empty.
@@ -114,13 +116,14 @@ class listing_table {
     snapshot_ptr rows;
     std::vector<recipient> to;
   };
-  /// True if `poll_notices` has work. If many snapshots must be rebuilt, that work is spread over several calls.
+  /// True if `poll_notices` has changes to publish or snapshots to rebuild. It can stay true after a call, because a
+  /// large rebuild takes several calls.
   [[nodiscard]] bool has_changes() const noexcept {
     return !touched_keys_.empty() || reachability_changed_ || rebuild_scan_.has_value();
   }
   /// The number of changes since the last `poll_notices`.
   [[nodiscard]] std::size_t pending() const noexcept { return pending_count_; }
-  /// The number of published rows.
+  /// The number of registrations in the published snapshots.
   [[nodiscard]] std::size_t row_count() const noexcept { return row_count_; }
   /// Publishes the changes and returns the notices, in the order in which the keys first changed.
   [[nodiscard]] std::vector<notice> poll_notices();
@@ -136,14 +139,14 @@ class listing_table {
   /// The unpublished changes of a key.
   struct key_changes {
     std::map<row, bool> edits;  ///< differences from the published snapshot; true means removal
-    snapshot_ptr preview;       ///< the cached result of the edits, or null
+    snapshot_ptr preview;       ///< the cached snapshot with `edits` applied, or null
     /// The `reachability_version_` for which `preview` was built.
     std::uint64_t preview_version{0};
   };
 
   struct known_origin {
     origin_ptr record;
-    std::size_t row_count{0};  ///< including unpublished changes
+    std::size_t row_count{0};  ///< the node's registrations, including unpublished changes
   };
 
   [[nodiscard]] known_origin& origin_of(const gossip::origin_id& id);
@@ -153,7 +156,8 @@ class listing_table {
   [[nodiscard]] bool has_row(const any_key& key, const row& value) const;
   /// Adds or removes the row. Returns false if that changes nothing.
   bool apply(const any_key& key, row value, bool is_removal);
-  /// Records an edit. A removed row must exist, and an added row must not.
+  /// Records the addition or removal of a registration, to be published later. A removed row must exist, and an added
+  /// row must not.
   void record_edit(const any_key& key, row value, bool is_removal);
   /// Returns the key's unpublished changes, and makes the next `poll_notices` visit the key.
   key_changes& touch(const any_key& key);
@@ -161,7 +165,8 @@ class listing_table {
   /// listings at once, and returns these nodes.
   [[nodiscard]] std::vector<gossip::origin_id> hide_removed_origins(const directory_update& update);
   void hide(const origin_ptr& origin);
-  /// Called when the last row of the hidden origins has been deleted.
+  /// Clears the list of removed nodes whose rows are hidden from listings. Called once all those rows have been
+  /// deleted.
   void end_hiding();
   [[nodiscard]] bool is_hidden(const origin_ptr& origin) const noexcept {
     return unreachable_ && unreachable_->is_gone(origin);
@@ -185,16 +190,17 @@ class listing_table {
   std::map<gossip::origin_id, known_origin> origins_;
   std::size_t origins_cleanup_threshold_{64};  ///< if `origins_` grows larger, its unused entries are dropped
 
-  unreachable_ptr unreachable_;  ///< the unreachable origins and the hidden ones, including unpublished changes
+  unreachable_ptr unreachable_;  ///< the unreachable and the removed nodes, including unpublished changes
   unreachable_ptr unreachable_published_;
   bool reachability_changed_{false};
-  /// The position of the scan that rebuilds snapshots with outdated reachability.
+  /// The position of the incremental scan that rebuilds the snapshots after a node's reachability has changed.
   struct rebuild_scan {
     std::size_t next_bucket{0};
     std::size_t bucket_count{0};
   };
   std::optional<rebuild_scan> rebuild_scan_;
-  std::uint64_t reachability_version_{1};  ///< increases when reachability changes, which invalidates previews
+  /// Increases when a node's reachability changes, which invalidates each cached `key_changes::preview`.
+  std::uint64_t reachability_version_{1};
 
   std::vector<any_key> touched_keys_;
   std::unordered_map<any_key, key_changes> changes_;

@@ -14,13 +14,13 @@ namespace muster::receptionist {
 /// node to share them with. It only enforces the limits on registrations that would apply in a cluster.
 class local_directory final : public directory {
  public:
-  /// `name` is this node's name. Fails with `invalid_argument` if `bounds` or `name` is invalid.
+  /// Creates a directory for the node called `name`. Fails with `invalid_argument` if `bounds` or `name` is invalid.
   [[nodiscard]] static result<std::unique_ptr<local_directory>> make(const gossip::options& bounds,
                                                                      std::string_view name);
 
   [[nodiscard]] gossip::node_id self() const override { return self_; }
   [[nodiscard]] bool is_shared() const noexcept override { return false; }
-  /// There are no other nodes, so there are no updates.
+  /// Does nothing, because there are no other nodes that could send updates.
   void attach(std::function<void(directory_update)>) override {}
   void detach() override {}
   [[nodiscard]] result<void> add(const gossip::shared_text& key, const gossip::entry& entry) override;

@@ -65,7 +65,7 @@ struct subscribe_rejected {
   std::size_t limit{0};
 };
 
-/// Like `subscribe_rejected`, for a subscription to `any_listing`.
+/// The answer to a subscription to `any_listing` that exceeds a limit on subscribers. See also `subscribe_rejected`.
 struct any_subscribe_rejected {
   any_key key;
   rejection reason{};

@@ -55,10 +55,12 @@ class options {
   /// Like `configuration`, but merges `properties` into the earlier ones. The new values take precedence.
   options& add_configuration(property_map properties);
 
-  /// Validates the options, using `gossip_interval` as the default interval. Fails with `invalid_argument` and a
-  /// message that names the setting, its value and the allowed values.
+  /// Validates the options, and returns the resulting settings. The parameter `gossip_interval` applies if the options
+  /// set no interval. Fails with `invalid_argument` and a message that names the setting, its value and the allowed
+  /// values.
   [[nodiscard]] result<settings> resolve(any_duration gossip_interval = settings{}.gossip_interval) const;
-  /// Like `resolve`, but takes the default of every option from `defaults`.
+  /// Validates the options and returns the resulting settings, taking each unset option from `defaults`. Fails like
+  /// `resolve`.
   [[nodiscard]] result<settings> apply_to(settings defaults) const;
 
  private:

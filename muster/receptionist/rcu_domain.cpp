@@ -29,7 +29,8 @@ void rcu_domain::reclaim() {
     current_column_.store(other, std::memory_order_seq_cst);
   }
   if (!seen_empty_[0] || !seen_empty_[1]) return;
-  // Move the tasks out of `draining_` before running them: a task may drop an `actor_ref`, which can run destructors.
+  // Move the tasks out of `draining_` before running them, because a task may drop an `actor_ref` and so run arbitrary
+  // destructors.
   for (task& release : std::exchange(draining_, {})) release();
 }
 

@@ -68,7 +68,7 @@ class rcu_domain {
   std::atomic<std::size_t> current_column_{0};
   // Only the writer accesses the members below.
   std::vector<task> retired_;
-  std::vector<task> draining_;  ///< the `release` tasks to run once both columns have been seen at zero
+  std::vector<task> draining_;  ///< the `release` tasks to run once every reader counter has been seen at zero
   std::array<bool, 2> seen_empty_{};
 };
 

@@ -159,7 +159,8 @@ result<handle> try_start(actor_system& system, std::shared_ptr<directory> regist
   const auto settings =
       requested.resolve(registrations ? registrations->gossip_interval() : receptionist::settings{}.gossip_interval);
   if (!settings) return fail(settings.error());
-  // The lock of `running_receptionists` is taken before the actor system's locks, so callers must hold none of those.
+  // Lock order: `running_receptionists` first, then the actor system's locks. So the caller must not hold a lock of the
+  // actor system.
   auto started = running_receptionists().with([&](running_map& instances) -> result<handle> {
     std::erase_if(instances, [](const auto& entry) { return entry.second.expired(); });
     std::weak_ptr<shared_state>& instance = instances[system.kernel().get()];

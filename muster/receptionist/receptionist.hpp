@@ -62,8 +62,8 @@ class handle {
 
   /// For routers: records a dead letter for a message that had no recipient.
   void publish_unrouted(const actor_kernel::message_type& type) const;
-  /// For routers: true while this node is still gathering the key's registrations. Until it has them, routers buffer
-  /// their messages in `early()`.
+  /// For routers: true while this node is still fetching the key's registrations from the cluster. Meanwhile, routers
+  /// buffer their messages in `early()`.
   [[nodiscard]] bool is_gathering(const any_key& key) const;
   [[nodiscard]] bool is_complete(const any_key& key) const;
   [[nodiscard]] early_messages& early() const noexcept;

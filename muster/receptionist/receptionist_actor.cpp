@@ -11,8 +11,9 @@ namespace muster::receptionist {
 
 namespace {
 
-/// Acknowledgements wait for the end of a turn, so a turn ends after this many changes even if more messages are
-/// queued. A `directory_update` with more changes is applied in pieces of this size.
+/// The number of changes after which a turn ends even if more messages are queued. This bounds the delay of
+/// acknowledgements, which are sent at the end of a turn. A larger `directory_update` is applied in pieces of this
+/// size.
 constexpr std::size_t turn_changes_max = 1024;
 /// The upper limit on changes per turn in a large table. Publishing the listings at the end of a turn costs more as the
 /// table grows, so a large table allows more than `turn_changes_max` changes per turn.
@@ -189,8 +190,8 @@ void receptionist_actor::finish_update(context& self, const directory_update& up
                          "the cluster node rejected a registration, so the actor is no longer listed; fix the cause, "
                          "and register it again"));
   }
-  // A `register_` that arrives between the rejoin and this update calls `reopen` itself, which clears `closed_reason_`.
-  // Do not reopen twice: `directory::forget_own` would drop the removals that are not committed yet.
+  // Restore the local registrations after a rejoin, unless an earlier `register_` has already called `reopen` and so
+  // cleared `closed_reason_`. A second `reopen` would lose the removals that are not committed yet.
   if (update.reopened && !closed_reason_.empty()) reopen(self);
   if (update.closed) close(*update.closed);
   if (!update.view && update.followed_keys.empty()) return;
@@ -201,7 +202,8 @@ void receptionist_actor::finish_update(context& self, const directory_update& up
 
 void receptionist_actor::close(const directory_update::closing& closing) {
   closed_reason_ = closing.reason;
-  // The existing registrations become invalid only if the node was forced out of its cluster (`is_failure`).
+  // Take the local registrations out of the listings only if the node was forced out of its cluster (`is_failure`).
+  // Keep them in `withheld_`, so that a rejoin can restore them.
   if (!closing.is_failure || !withheld_.empty()) return;
   withheld_ = table_.own_registrations();
   for (const gossip::registration& registration : withheld_) {
@@ -213,7 +215,7 @@ void receptionist_actor::reopen(context& self) {
   closed_reason_.clear();
   shared_->directory->forget_own();
   for (const gossip::registration& registration : std::exchange(withheld_, {})) {
-    // Skip actors that have stopped since `close`.
+    // Restore the registration only if its actor is still running.
     if (shared_->resolver->system()->find(registration.entry.path.view(),
                                           actor_incarnation{registration.entry.incarnation})) {
       table_.add_own_unchecked(any_key{registration.key}, registration.entry);
@@ -224,7 +226,8 @@ void receptionist_actor::reopen(context& self) {
       finish_update(self, {.refused = {{registration, added.error().message}}});
     }
   }
-  // Commit here rather than rely on `end_turn`, which may not run if no listing has changed.
+  // Send the restored registrations to the cluster now. `end_turn` would do so too, but may not run if no listing has
+  // changed.
   shared_->directory->commit();
 }
 
@@ -391,7 +394,7 @@ void receptionist_actor::handle(context& self, subscribe& command) {
   }
 
   const auto found = watched_.find(command.subscriber);
-  // A new subscriber gets the id that `watch` assigns below.
+  // For a new subscriber, use the next free id. `watch` assigns that same id below, if the subscription is accepted.
   const subscriber_id id = found != watched_.end() ? found->second.id : subscriber_id{last_id_ + 1};
   const auto [outcome, rows] = table_.subscribe(command.key, id);
   if (outcome == listing_table::outcome::over_key_limit || outcome == listing_table::outcome::over_total_limit) {

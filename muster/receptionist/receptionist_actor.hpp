@@ -54,7 +54,7 @@ class receptionist_actor final : public actor<message> {
   /// An actor that has subscriptions, or registrations that end when it stops (`register_::while_alive`), or both.
   struct watched_actor {
     struct subscription {
-      const listing_sender* sender;              ///< opens `channel`, and any replacement for it
+      const listing_sender* sender;              ///< creates `channel`, and recreates it when needed
       std::unique_ptr<listing_channel> channel;  ///< sends the key's listings to this actor
       bool is_complete{false};                   ///< whether the last listing sent was complete
     };
@@ -77,15 +77,17 @@ class receptionist_actor final : public actor<message> {
   void reject(context& self, const subscribe& command, listing_table::outcome outcome);
   /// Removes all registrations of one actor under a key.
   void withdraw(const any_key& key, const any_ref& ref);
-  /// Commits and publishes the changes, and then sends acknowledgements and listings. `update`, if not null, says which
-  /// listings are now complete. Its changes must already be applied.
+  /// Passes local changes to the directory, makes all changes visible to `lookup`, and then sends acknowledgements and
+  /// listings. If `update` is not null, it says which listings are now complete, and its changes must already be
+  /// applied.
   void end_turn(context& self, const directory_update* update = nullptr);
   /// Notifies the subscribers whose listings have become complete, and answers the `find::when_complete` requests that
   /// no longer need to wait.
   void report_views(context& self);
-  /// Ends the turn, processes the next piece of the backlog, and schedules another turn if needed.
+  /// Calls `end_turn`, then processes the next part of the queued work (directory updates, and deregistrations of
+  /// stopped actors). Schedules another turn if work remains.
   void take_next_turn(context& self);
-  /// Processes up to `changes_max` changes of the backlog.
+  /// Applies up to `changes_max` changes of the queued work: directory updates, and deregistrations of stopped actors.
   void process_backlog(context& self, std::size_t changes_max);
   void finish_update(context& self, const directory_update& update);
   /// Starts rejecting new registrations. Called when the node has left its cluster or was removed.
@@ -117,7 +119,7 @@ class receptionist_actor final : public actor<message> {
   std::uint64_t last_id_{0};
   std::vector<answer> answers_;
   std::vector<find> waiting_finds_;
-  /// The next two queues are the backlog, oldest first. `to_withdraw_` lists stopped actors and their keys.
+  /// The backlog of work, oldest first: directory updates to apply, and stopped actors to deregister from their keys.
   std::deque<listing_table::pending_update> pending_updates_;
   std::deque<std::pair<any_ref, std::set<any_key>>> to_withdraw_;
   bool is_continue_queued_{false};
@@ -125,7 +127,9 @@ class receptionist_actor final : public actor<message> {
   std::array<gossip::shared_text, 16> recent_paths_;
   std::set<any_key> warned_keys_;  ///< the keys that `warn_of_unnamed_type` has logged
   std::string closed_reason_;      ///< the error text for refusing registrations; empty if they are accepted
-  std::vector<gossip::registration> withheld_;  ///< the local registrations that `close` removed and `reopen` restores
+  /// The local registrations that were removed when the node was forced out of its cluster. `reopen` restores them
+  /// after a rejoin.
+  std::vector<gossip::registration> withheld_;
 };
 
 }  // namespace muster::receptionist

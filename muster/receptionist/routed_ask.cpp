@@ -54,16 +54,17 @@ routed_ask::routed_ask(std::shared_ptr<actor_kernel::kernel_state> kernel, durat
       deadline_{actor_kernel::deadline_after(start_, timeout)} {}
 
 void routed_ask::attempt() {
-  // Check this before using the executor, because a router may outlive its actor system and that system's executor.
+  // Fail if the actor system has stopped. Check before using the executor, because a router may outlive both.
   if (kernel_->has_stopped()) return give_up(stopped_error());
-  // Send nothing on behalf of a stopped actor, which may be a singleton that has lost its lease.
+  // Fail the ask if the asking actor has stopped. That actor may be a singleton that has lost its lease, so nothing may
+  // be sent on its behalf.
   if (asker_ != nullptr && asker_->is_stopped()) {
     return give_up_unsent({errc::unavailable, "the asking actor has stopped"});
   }
   const auto now = kernel_->executor().now();
   if (send(refusers_, std::max(deadline_ - now, duration{}))) return;
-  // Keep waiting if there was no routee or the last one is gone, because another may appear soon. If the routees are
-  // overloaded or cannot decode the request, fail now so that the caller knows.
+  // Keep waiting if there was no routee or the last one tried was unavailable, because another may appear soon. If the
+  // routees are overloaded or cannot decode the request, fail now so that the caller knows.
   const bool may_improve = refusers_.empty() || last_refusal_->code == errc::unavailable;
   if (!may_improve || now >= deadline_) return give_up_unsent(last_error());
   refusers_.clear();

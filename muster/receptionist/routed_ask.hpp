@@ -30,15 +30,16 @@ class routed_ask : public std::enable_shared_from_this<routed_ask> {
   virtual ~routed_ask() = default;
 
   void attempt();
-  /// True if there is a routee or the asker has stopped, so that `attempt` would make progress. Any thread may call it
-  /// at any time.
+  /// True if `attempt` would make progress now: it could send to a routee, or fail the ask because the asker has
+  /// stopped. Any thread may call it at any time.
   [[nodiscard]] bool is_worth_attempting() const;
 
  protected:
   /// `asker` is the asking actor, or null outside an actor; see `actor_kernel::ask`.
   routed_ask(std::shared_ptr<actor_kernel::kernel_state> kernel, duration timeout, actor_kernel::cell* asker);
 
-  /// Asks a routee that is not among `refusers`. Returns false if no other routee may take the request.
+  /// Sends the request to a routee that has not already refused it (`refusers`). Returns false if no other routee may
+  /// take the request.
   [[nodiscard]] virtual bool send(std::span<const refuser> refusers, duration timeout) = 0;
   [[nodiscard]] virtual bool has_routee() const = 0;
   [[nodiscard]] virtual error no_actor_error() const = 0;
@@ -54,7 +55,7 @@ class routed_ask : public std::enable_shared_from_this<routed_ask> {
   const actor_kernel::ask_origin origin_{actor_kernel::ask_origin::here()};
 
  private:
-  /// Calls `attempt`, and passes an exception on to the asker.
+  /// Calls `attempt`, and fails the ask if that throws.
   void attempt_again() noexcept;
   /// Retries once `delay` has passed and a routee is available.
   void attempt_after(duration delay);

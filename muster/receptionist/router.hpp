@@ -99,7 +99,8 @@ class router {
     to.tell(std::move(message));
   }
 
-  /// Like `actor_ref::try_tell`. Also fails with `unavailable` if there is no actor.
+  /// Sends to one actor, and returns an error in the same cases as `actor_ref::try_tell`. Also fails with `unavailable`
+  /// if the router has no actor.
   [[nodiscard]] result<void> try_tell(T message) const {
     const auto to = pick(message);
     if (!to) return fail(with_fate(missing_routee(), actor_kernel::request_fate::not_delivered));
@@ -126,7 +127,7 @@ class router {
               actor_kernel::callback_answer<OnReply>{derived().kernel(), std::move(on_reply)}, /*asker=*/nullptr);
   }
   template <actor_kernel::one_way_message<T> Message, typename... Rest, deletion_reason Why = actor_kernel::no_reply>
-  void ask(const Message&, const Rest&...) const = delete;  // the message has no `reply` type
+  void ask(const Message&, const Rest&...) const = delete;  // `ask` requires a message with a `reply` type
 
   /// These overloads send the message with the given trace instead of `current_trace()`.
   void tell(const std::optional<trace_context>& trace, T message) const {
@@ -190,7 +191,8 @@ class router {
   /// true, it must also supply `early()`, `early_key()`, `is_gathering()` and `awaits_first_routee()`.
   static constexpr bool keeps_early_messages = false;
 
-  // `Derived` may redefine the next two functions.
+  // Buffers a message that found no routee if one may still appear, and otherwise records a dead letter. `Derived` may
+  // redefine this function and `before_sending`.
   void handle_unrouted(T&& message) const {
     if constexpr (Derived::keeps_early_messages) {
       const bool waits = derived().awaits_first_routee();
@@ -264,9 +266,9 @@ class router {
     const auto refusal_of = [&](const any_ref& routee) {
       return std::ranges::find(refusers, routee, &receptionist::refuser::routee);
     };
-    // Choose again, without the actors that are gone. Leave out busy actors too if the strategy treats all actors as
-    // interchangeable. Any other strategy may pin a key to the actor that holds the key's state, so it must still see a
-    // busy actor.
+    // Choose again, leaving out the actors that have stopped or are unreachable. Leave out busy actors too, but only if
+    // the strategy treats all actors as interchangeable. A strategy such as `by_hash` must keep choosing a busy actor,
+    // because that actor may hold the state for the message's key.
     const bool hides_busy = is_non_sticky(strategy_);
     const auto refs = derived().routees();
     std::vector<actor_ref<T>> offered;

@@ -15,7 +15,7 @@ std::uint64_t rendezvous_rank(std::uint64_t key_hash, const actor_address& addre
 
 struct load_table::shared {
   struct state {
-    std::unordered_map<any_ref, std::size_t> counts;  ///< zero counts are removed
+    std::unordered_map<any_ref, std::size_t> counts;  ///< messages in flight to each actor; no entry if 0
     std::size_t next{0};  ///< the index at which the next search among the candidates starts
   };
   actor_kernel::guarded<state> loads;

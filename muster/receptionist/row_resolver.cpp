@@ -30,7 +30,8 @@ void row_resolver::note_mismatch(const gossip::shared_text& key, std::string_vie
   });
   if (!is_new) return;
   mismatches_.fetch_add(1, std::memory_order_relaxed);
-  // Listings leave out all actors with the wrong type. The event names only the first such actor.
+  // Log the first actor that has this wrong type. Further actors of that type are left out of listings too, but are not
+  // logged.
   system_->write(event{severity::error, "service_type_differs"}
                      .with("key", key)
                      .with("asked_for", requested_type)

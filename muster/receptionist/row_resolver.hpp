@@ -49,7 +49,8 @@ class row_resolver {
  private:
   const std::shared_ptr<actor_kernel::kernel_state> system_;
   std::atomic<std::uint64_t> mismatches_{0};
-  /// Holds (key, requested type, registered type). Once the set reaches its size limit, new mismatches are ignored.
+  /// The type mismatches that have been logged, as (key, requested type, registered type). Once the set reaches its
+  /// size limit, new mismatches are ignored.
   actor_kernel::guarded<std::set<std::tuple<std::string, std::string, std::string>>> logged_;
 };
 

@@ -5,8 +5,8 @@
 
 namespace muster {
 
-/// The round-robin counters, indexed by a key's hash. Their number is fixed, because a program may create a key for
-/// each customer.
+/// The routers' round-robin counters, indexed by a key's hash. The array has a fixed size to bound memory, because a
+/// program may create any number of keys.
 struct service_host::turn_counters {
   std::array<std::atomic<std::size_t>, 1024> by_hash{};
 };

@@ -27,7 +27,7 @@ class any_key {
 
   [[nodiscard]] std::string_view id() const noexcept { return id_.view(); }
   [[nodiscard]] const gossip::shared_text& text() const noexcept { return id_; }
-  /// The hash is the same on all nodes.
+  /// Returns the hash of the key's id, which is the same on all nodes.
   [[nodiscard]] std::uint64_t hash() const noexcept { return hash_; }
 
   friend bool operator==(const any_key& a, const any_key& b) noexcept { return a.hash_ == b.hash_ && a.id_ == b.id_; }

@@ -16,14 +16,15 @@ namespace muster::receptionist {
 /// The state that the receptionist's actor shares with each `receptionist::handle`. Only the actor writes the snapshots
 /// and counters, and any thread may read them.
 struct shared_state {
-  /// `receptionist::counters` in row_resolver.hpp says what each field counts.
+  /// The receptionist's counters, as atomics that any thread may read. `receptionist::counters` in row_resolver.hpp
+  /// documents the fields.
   struct atomic_counters {
     std::atomic<std::uint64_t> registered{0};
     std::atomic<std::uint64_t> deregistered{0};
     std::atomic<std::uint64_t> refused{0};
     std::atomic<std::uint64_t> subscriptions_rejected{0};
     std::atomic<std::uint64_t> listings_told{0};
-    std::atomic<std::uint64_t> messages_without_use{0};  ///< `find` or `subscribe` with a null ref
+    std::atomic<std::uint64_t> messages_without_use{0};  ///< counts `find` and `subscribe` with a null reply ref
     std::atomic<std::uint64_t> failures{0};
   };
 

@@ -34,7 +34,8 @@ class snapshot_table {
 
   // --- Only the writer may call the rest. ---
 
-  /// Returns the stored snapshot, without updating its reachability or incrementing its reference count.
+  /// Returns the key's snapshot as it is stored. Unlike `find`, it does not apply the latest set of unreachable
+  /// members, and takes no reference.
   [[nodiscard]] const key_snapshot* peek(const any_key& key) const noexcept;
   /// Replaces the key's snapshot. Null removes the key.
   void put(const any_key& key, snapshot_ptr snapshot);
@@ -78,7 +79,7 @@ class snapshot_table {
     explicit table(std::size_t size) : buckets(size) {}
     std::vector<std::atomic<node*>> buckets;  ///< the size is a power of two
     std::atomic<table*> next{nullptr};        ///< the new table, during a resize
-    std::size_t moved{0};                     ///< buckets moved so far; writer only
+    std::size_t moved{0};                     ///< buckets moved to `next` so far; only the writer uses it
 
     [[nodiscard]] std::atomic<node*>& bucket_of(std::uint64_t hash) noexcept {
       return buckets[static_cast<std::size_t>(hash) & (buckets.size() - 1)];
@@ -88,12 +89,13 @@ class snapshot_table {
   [[nodiscard]] static bool has_key(const node& link, const any_key& key, std::memory_order order) noexcept {
     return link.hash == key.hash() && link.snapshot.load(order)->key() == key.text();
   }
-  /// The marker in a bucket that has moved.
+  /// A bucket points to this marker once a resize has moved its contents to the new table.
   static inline node moved_marker{0, nullptr, nullptr};
 
   [[nodiscard]] static const key_snapshot* find_in(table& first_table, const any_key& key,
                                                    std::memory_order order) noexcept;
-  /// Returns the bucket that currently holds the keys with this hash, in `first_table` or in a later table.
+  /// Returns the bucket that currently holds the keys with this hash, in `first_table` or, if a resize has moved it, in
+  /// a newer table.
   [[nodiscard]] static std::atomic<node*>& bucket_for(table& first_table, std::uint64_t hash,
                                                       std::memory_order order) noexcept;
   void resize(std::size_t buckets);

@@ -84,7 +84,7 @@ class typed_rows final : public snapshot_view {
       const auto accept_message = acceptor_of<T>(*target);
       return accept_message ? refs::typed<T>(target, accept_message) : actor_ref<T>{};
     }
-    // The actor has stopped, but is still registered.
+    // The actor has stopped but is still registered, so return a placeholder ref with its address.
     return refs::typed<T>(
         endpoint_ptr{new stopped_endpoint<T>{system, registration.origin->resolver->address_of(registration)}},
         &stopped_endpoint<T>::template accept<T>);

@@ -7,8 +7,8 @@ namespace muster::receptionist {
 using cluster::view_state;
 
 view_state view_table::of_followed(const any_key& key) {
-  // Do not subscribe at the gateway to a key that is longer than this. No member accepts such a key, and a gateway
-  // could not decode the request.
+  // The longest key that a guest subscribes to at its gateway. No member accepts a longer key, and the gateway could
+  // not decode the request.
   constexpr std::size_t key_bytes_max = std::size_t{32} * 1024;
   const view_state state = state_;
   if (state == view_state::cut_off || key.id().size() > key_bytes_max) return state;

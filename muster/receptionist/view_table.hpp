@@ -19,7 +19,8 @@ class view_table {
  public:
   explicit view_table(directory& source) : source_{source}, is_guest_{source.is_guest()}, state_{source.begin_view()} {}
 
-  /// Returns the state of the key's listing. On a guest, the first call for a key also subscribes to it at the gateway.
+  /// Returns whether the key's listing is complete, as a `view_state`. On a guest, the first call for a key also
+  /// subscribes to that key at the gateway.
   [[nodiscard]] cluster::view_state of(const any_key& key) { return is_guest_ ? of_followed(key) : state_.load(); }
   [[nodiscard]] bool is_complete(const any_key& key) { return of(key) == cluster::view_state::complete; }
   [[nodiscard]] bool is_guest() const noexcept { return is_guest_; }

@@ -20,8 +20,8 @@ any_key relay_key(std::string_view topic_name) {
 }
 
 std::shared_ptr<local_topics> local_topics::for_receptionist(const receptionist::handle& services) {
-  // The map's key points to the object behind a receptionist's ref. Each `local_topics` keeps that object alive, so no
-  // other receptionist can get the same key while the `local_topics` exists.
+  // One instance for each receptionist, keyed by the address of the receptionist's endpoint. An instance keeps that
+  // endpoint alive, so the address cannot be reused while the instance exists.
   static actor_kernel::guarded<std::map<const actor_kernel::endpoint*, std::weak_ptr<local_topics>>> instances;
   const any_ref receptionist_ref = services.ref();
   return instances.with([&](auto& locked) {
@@ -70,8 +70,8 @@ result<void> local_topics::ensure_registrar_and_relay(state& locked, const topic
     locked.registrar = *registrar;
   }
   constexpr std::size_t backlog_max = 100'000;
-  // A relay copies each message for this node's subscribers. The copy constructor is user code, which may block or
-  // throw. So the relay restarts after every exception, and it lacks `is_brief`, the promise never to block.
+  // Restart the relay actor after every exception, and do not mark it as non-blocking (`is_brief`). It copies each
+  // message for this node's subscribers, and the copy constructor is user code, which may throw or block.
   constexpr supervision always_restart{.on_failure = supervision::action::restart,
                                        .restarts_max = std::numeric_limits<std::size_t>::max(),
                                        .window = std::chrono::milliseconds{1}};

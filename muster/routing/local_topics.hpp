@@ -13,7 +13,8 @@
 
 namespace muster::routing {
 
-/// The key under which the relays of a topic (see `local_topics`) are registered. Throws `refused` for an invalid name.
+/// Returns the receptionist key of a topic. Each node with subscribers registers its *relay* there: the actor that
+/// copies messages to them. Throws `refused` for an invalid name.
 [[nodiscard]] any_key relay_key(std::string_view topic_name);
 
 /// Tells the actor `topic_registrar` that a subscription has begun or ended. The registrar keeps a topic's relay (see
@@ -30,7 +31,8 @@ struct subscription_changed {
 class local_topics final : public actor_kernel::spawning<local_topics>,
                            public std::enable_shared_from_this<local_topics> {
  public:
-  /// Spawns a relay. Returns the request that registers the relay with the receptionist, but does not send it.
+  /// Spawns a topic's *relay*, the actor that copies its messages to the local subscribers. Returns the request that
+  /// registers the relay with the receptionist, but does not send it.
   using relay_factory = std::function<result<receptionist::register_>(const spawn_options&)>;
 
   /// Returns the instance that belongs to this receptionist, and creates it if necessary.
@@ -39,7 +41,8 @@ class local_topics final : public actor_kernel::spawning<local_topics>,
 
   [[nodiscard]] result<void> subscribe(const topic_id& id, const any_ref& subscriber, const relay_factory& make_relay);
   void unsubscribe(const topic_id& id, const any_ref& subscriber);
-  /// `subscribers` and `relay` return null for a topic without local subscribers.
+  /// These functions return the topic's local subscribers, and the actor that relays messages to them. Both return null
+  /// if there are no local subscribers.
   [[nodiscard]] subscriber_list subscribers(const topic_id& id);
   [[nodiscard]] any_ref relay(const topic_id& id) const;
 
@@ -50,15 +53,17 @@ class local_topics final : public actor_kernel::spawning<local_topics>,
 
   [[nodiscard]] bool is_subscriber(const any_ref& subscriber) const;
   void unsubscribe_all(const any_ref& subscriber);
-  /// The request that registers the topic's relay; nothing if the topic has no relay.
+  /// Returns the request that registers the topic's relay actor with the receptionist, or nothing if this node has no
+  /// relay for the topic.
   [[nodiscard]] std::optional<receptionist::register_> registration(const topic_id& id) const;
-  /// Removes and returns the topic's relay. Returns null instead if the topic has subscribers or has no relay.
+  /// Removes and returns the topic's relay actor if no local subscriber needs it any more. Returns null if the topic
+  /// has subscribers or has no relay.
   [[nodiscard]] any_ref take_unused_relay(const topic_id& id);
 
  private:
   struct state {
     subscriber_table table;
-    std::map<topic_id, receptionist::register_> relays;  ///< each request holds the ref of the topic's relay
+    std::map<topic_id, receptionist::register_> relays;  ///< for each topic, its relay actor's registration request
     actor_ref<subscription_changed> registrar;           ///< null before the first subscription
   };
 

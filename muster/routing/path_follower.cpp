@@ -52,7 +52,8 @@ class follower_actor final : public actor<follower_message> {
       table_.handle_answer(answer->address);
     } else if (std::holds_alternative<retry_questions>(input)) {
       is_retry_pending_ = false;
-      // Subscribe again, because a node ignores subscriptions between leaving its cluster and joining again.
+      // Repeat the subscription to membership changes until it succeeds, because a node ignores subscriptions between
+      // leaving its cluster and joining again.
       if (!is_subscribed_) node_->subscribe(self.self());
       table_.handle_retry();
     }

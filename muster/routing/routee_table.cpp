@@ -25,8 +25,8 @@ routee_table::routee_table(std::string path, std::string role,
 void routee_table::handle_members(const cluster::member_news& update) {
   members_ = update.now;
   for (const cluster::member_event& change : update.events) {
-    // While a member was unreachable, the watches on it may have ended, or they may end soon. So forget the member and
-    // ask it again.
+    // Query a member afresh when it comes up or is reachable again. Our watches on it may have ended while it was
+    // unreachable, or may end soon, so its earlier answer cannot be trusted.
     if (change.kind == cluster::member_event_kind::up || change.kind == cluster::member_event_kind::reachable) {
       forget(change.node);
     }
@@ -47,15 +47,13 @@ void routee_table::handle_members(const cluster::member_news& update) {
 void routee_table::handle_answer(const actor_address& answer) {
   const auto found = candidates_.find(answer.node);
   if (found == candidates_.end()) return;
-  // The member was taken for an old build without path routers, because the watch on its node actor ended. But an old
-  // build never answers. So the watch must have been rejected because a node reached its limit on watches. Accept the
-  // answer.
+  // Accept an answer even from a member that seemed to run an old release without path routers, because such a release
+  // never answers. The sign of an old release is a watch that ends at once, but a limit on watches can cause that too.
   if (found->second.stage == query_stage::unsupported) found->second.stage = query_stage::asked;
   if (!is_awaited(answer.node, found->second)) return;
-  // The answer says which actor, if any, the member has at `path_`. The table then watches `answer_watch_target`, and
-  // asks again when that watch ends. Normally it ends because the member would now answer differently. But it also ends
-  // if the member refuses the watch, and then the next question gets the same answer. Ignore that answer until the next
-  // retry, or questions and watches would alternate in a tight loop.
+  // Ignore an unchanged answer until the next periodic retry. After each answer, the table watches the member for a
+  // change, and asks again when that watch ends. If the member keeps refusing the watch, questions and watches would
+  // otherwise alternate in a tight loop.
   if (found->second.last_answer == answer.incarnation) return;
   found->second = {query_stage::answered, answer.incarnation};
   effects_.watches.push_back({answer_watch_target(answer.node, answer.incarnation), /*is_wanted=*/true});
@@ -74,8 +72,8 @@ void routee_table::handle_watch_ended(const actor_address& target) {
 }
 
 void routee_table::handle_retry() {
-  // Occasionally ask the `unsupported` members again. A current build looks like an old one if the watch was refused
-  // and the answer was lost.
+  // Occasionally query the members that seem to lack support for path routers. A member can give that impression
+  // wrongly, if it refused our watch and its answer was lost.
   constexpr std::size_t retries_per_unsupported_question = 4;
   const bool asks_unsupported = ++retry_count_ % retries_per_unsupported_question == 0;
   for (auto& [node, entry] : candidates_) {

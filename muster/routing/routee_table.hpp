@@ -24,7 +24,7 @@ class routee_table {
   };
   struct effects {
     std::vector<watch_change> watches;     ///< the watches to start or stop, in this order
-    std::vector<actor_address> questions;  ///< where to send a `path_question`
+    std::vector<actor_address> questions;  ///< the addresses at which to ask whether an actor exists
   };
 
   /// The current members count as routees even before they answer, so that a new router can be used immediately. A
@@ -50,7 +50,7 @@ class routee_table {
 
  private:
   enum class query_stage : std::uint8_t {
-    presumed,  ///< was asked, and counts as a routee until it answers
+    presumed,  ///< the member is assumed to have the actor until it answers
     asked,
     answered,
     unsupported,  ///< has not answered, and seems to run a build without path routers
@@ -60,9 +60,10 @@ class routee_table {
     std::optional<actor_incarnation> last_answer{};  ///< the actor that the member reported, or `cluster::no_actor`
   };
 
-  /// Whether the member is reachable and the table still waits for its answer.
+  /// Whether the member is reachable and the table still waits for it to answer whether it has an actor at the path.
   [[nodiscard]] bool is_awaited(const actor_node& node, const candidate& entry) const;
-  /// The address to watch in order to learn when the member's `answer` becomes outdated.
+  /// Returns a special address whose watch ends when the member's `answer` becomes outdated, because an actor at the
+  /// path starts or stops.
   [[nodiscard]] actor_address answer_watch_target(const actor_node& node, actor_incarnation answer) const;
   void ask(const actor_node& node);
   void forget(const actor_node& node);

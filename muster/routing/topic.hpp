@@ -119,7 +119,8 @@ class topic {
       visit(relay);
       ++count;
     }
-    // Get this node's relay directly, because the receptionist lists it only some time after `subscribe`.
+    // Get the actor that relays to this node's subscribers directly, because the receptionist lists it only some time
+    // after `subscribe`.
     if (const auto relay = receptionist::ref_for<T>(topics_->relay(id_))) {
       visit(relay);
       ++count;

@@ -25,7 +25,8 @@ void topic_registrar::update_registration(context& self, const topic_id& id) {
   if (!topics_->relay(id)) {  // the topic has no local subscribers
     status.is_registered = false;
     topics_->receptionist_handle().tell(receptionist::deregister{request->key, request->ref});
-    // The relay keeps running until the timer expires, so that messages in flight do not become dead letters.
+    // Keep the topic's relay actor running until the timer expires, so that messages in flight do not become dead
+    // letters.
     return restart_timer(self, id);
   }
   if (std::exchange(status.is_registered, true)) return;
