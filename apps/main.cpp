@@ -27,8 +27,8 @@ static int run(const config::run_agent& command) { return run_agent("muster agen
 
 static int run(const config::run_node& command) { return run_node("muster node", command.arguments); }
 
-/// Runs a command that reads the registry's answers. Boost.JSON throws if an answer lacks a member or has one of
-/// another type. The type of that exception depends on the version of Boost.
+/// Runs a command, and reports an error if an answer from the registry has an unexpected form. Boost.JSON throws if an
+/// answer lacks a member or has one of another type. The type of that exception depends on the version of Boost.
 template <typename Command>
 static int run_checking_answers(const Command& command) {
   const auto report = [](const std::exception& cause) {

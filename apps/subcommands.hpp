@@ -11,14 +11,15 @@ namespace muster::apps {
 // Each `run` function runs one subcommand and returns the exit code: 0 for success, 1 for failure, 2 for wrong usage.
 // `muster registry`, `muster node` and `muster receptionist` return 1 for wrong usage too.
 
-/// `program` is the name to show in messages, as the user typed it, such as "muster registry" or "icegridregistry".
+/// Runs a registry replica. `program` is the name to show in messages, as the user typed it, such as "muster registry"
+/// or "icegridregistry".
 [[nodiscard]] int run_registry(std::string_view program, const std::vector<std::string>& arguments);
 [[nodiscard]] int run_node(std::string_view program, const std::vector<std::string>& arguments);
 [[nodiscard]] int run_agent(std::string_view program, const std::vector<std::string>& arguments);
 [[nodiscard]] int run(const config::run_app& command);
 [[nodiscard]] int run(const config::deploy_program& command);
 [[nodiscard]] int run(const config::run_events& command);
-/// `muster status` returns 3 if the grid has a problem.
+/// Runs an operator's command, such as `muster status`. That command returns the exit code 3 if the grid has a problem.
 [[nodiscard]] int run(const config::run_operate& command);
 [[nodiscard]] int run(const config::run_receptionist& command);
 [[nodiscard]] int run(const config::ping_replica& command);
@@ -45,8 +46,8 @@ void print_error(std::string_view program, std::string_view message);
 void print_error(std::string_view program, const error& cause);
 /// Sets whether errors are also printed as JSON. Call it as soon as the command line is known to be valid.
 void set_json_errors(bool writes_json);
-/// Prints the kept errors as a JSON object, after a command with `--json` has failed. Does nothing if the command has
-/// already printed a result.
+/// Prints the errors that `print_error` has collected as a JSON object, after a command with `--json` has failed. Does
+/// nothing if the command has already printed a result.
 void print_json_errors();
 /// Prints one line on standard error: `program: warning: message`.
 void print_warning(std::string_view program, std::string_view message);

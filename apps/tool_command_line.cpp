@@ -111,7 +111,7 @@ std::unique_ptr<verb_parser> command_tree() {
       .add("version", declare_version)
       .add("completion", declare_completion);
   // Let `muster node list` mean `muster nodes list`. An alias cannot do that, because `muster node` is a command of its
-  // own. That command has no positional argument that could be mistaken for a verb.
+  // own. This is unambiguous, because `muster node` has no positional argument that could be mistaken for a verb.
   muster->find_verb("node")->share_verbs_of(*muster->find_verb("nodes"));
   return muster;
 }
@@ -135,7 +135,7 @@ std::vector<std::string> after_word(const std::string& word, std::span<const std
 result<command> parse_command(const verb_parser& verb, std::span<const std::string> arguments) {
   const std::string& name = verb.get_name();
   const auto rest = arguments.subspan(1);
-  // These commands are parsed here, so the command's name must still be added to their errors.
+  // Converts the result of a subcommand's parser to a `command`, and prefixes any error with the subcommand's name.
   const auto as_command = [&](const auto& parsed) -> result<command> {
     if (parsed) return std::visit([](const auto& alternative) { return command{alternative}; }, *parsed);
     auto words = rest;
@@ -145,7 +145,8 @@ result<command> parse_command(const verb_parser& verb, std::span<const std::stri
   if (name == "node" && !rest.empty() && !rest.front().starts_with('-') && !verb.verbs_like(rest.front()).empty()) {
     return run_operate{after_word("nodes", rest)};
   }
-  // `muster token NAME` makes a token, but the alias `tokens` accepts only verbs.
+  // Send `token VERB` to the operators' parser, but not `token NAME`, which makes a token locally. The alias `tokens`
+  // is always followed by a verb.
   if (is_operate_command(name) || is_token_verb(arguments) || arguments.front() == "tokens") {
     return run_operate{after_word(name, rest)};
   }

@@ -41,7 +41,8 @@ struct run_app {
 struct run_events {
   std::vector<std::string> arguments;
 };
-/// `muster status …`, `servers`, `nodes` and `replicas`; all words are for parse_operate_command_line.
+/// `muster status`, `servers`, `nodes` or `replicas`. The arguments include the command's name, and are passed to
+/// parse_operate_command_line.
 struct run_operate {
   std::vector<std::string> arguments;
 };

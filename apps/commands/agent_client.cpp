@@ -109,7 +109,8 @@ result<api::response> agent_client::greet() {
   if (local_port && token_.empty() && login_.empty()) {
     std::filesystem::path file = member_of_answer(*answer, "token_file");
     token_ = read_local_token(file, *local_port);
-    // The token may have been removed from the grid. The command then goes on without one.
+    // Try the token from the file. If it is rejected, perhaps because it was removed from the grid, continue without
+    // it.
     if (const auto as_owner = token_.empty() ? answer : send(question); as_owner && as_owner->status == 200) {
       answer = as_owner;
     } else {

@@ -16,7 +16,7 @@ namespace muster::apps {
 /// The HTTP client with which a command calls `/api/v1/` at an agent or a replica. It is thread-safe.
 class agent_client {
  public:
-  /// The answer of `/api/v1/caller`.
+  /// What the agent reports about its grid and the caller when a command connects: the answer of `/api/v1/caller`.
   struct greeting {
     std::string replica;
     std::string master;  ///< the master's name; empty if there is no master
@@ -30,8 +30,10 @@ class agent_client {
   /// Whether a command needs a replica, or only the agent.
   enum class need : std::uint8_t {
     replica,
-    only_agent,   ///< the agent need not reach a replica; without one, the greeting is empty
-    local_token,  ///< like `only_agent`, and the credentials are only the files in a server agent's data directory
+    only_agent,  ///< the agent need not reach a replica; without one, the greeting is empty
+    /// Only the agent is needed, and the command authenticates only with the token files in a server agent's data
+    /// directory.
+    local_token,
   };
 
   /// Finds the agent's address and the credentials (docs/reference/command-line.md), and fetches the `greeting` from
@@ -57,7 +59,7 @@ class agent_client {
   std::string url_;
   std::string authority_file_;
   std::string token_;
-  std::string root_token_;  ///< set only if there is neither a token nor a login
+  std::string root_token_;  ///< the content of the file `root-token`; read only if there is no other token and no login
   std::string login_;       ///< `user:password` in Base64; takes precedence over the token
   greeting peer_;
   std::stop_source silence_;
@@ -81,8 +83,8 @@ struct grid_address {
   }
 };
 
-/// Whether the user has given a locator, or a configuration file without `--agent`. Such a command asks no agent, even
-/// if the locator is empty or the file has none: the local agent may belong to another grid.
+/// Whether the user has given a locator, or a configuration file without `--agent`. If so, the command never falls back
+/// to the local agent, even if the locator is empty or missing, because that agent may belong to another grid.
 [[nodiscard]] bool is_configured_for_ice(const property_arguments& arguments, const config::property_map& properties);
 
 /// Loads a command's properties, and connects to the agent unless they are configured for Ice.

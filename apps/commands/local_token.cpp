@@ -14,8 +14,8 @@
 namespace muster::apps {
 namespace {
 
-/// Whether a user other than `owner` and root listens on `port`. The kernel's tables list the listening sockets first;
-/// see proc_net(5).
+/// Whether a user other than `owner` and root listens on `port`. It stops reading each table in /proc/net at the first
+/// socket that is not listening, because the kernel lists the listening ones first.
 bool has_foreign_listener(std::int64_t port, uid_t owner) {
   constexpr std::string_view listening = "0A";
   for (const auto* path : {"/proc/net/tcp", "/proc/net/tcp6"}) {

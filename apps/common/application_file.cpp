@@ -13,7 +13,7 @@ namespace {
 result<descriptor::xml::source_file> read_source_file(const std::string& path, std::size_t bytes_max) {
   const auto content = os::read_file(path, bytes_max);
   if (!content) return fail(content.error());
-  std::error_code failure;  // a pipe has no canonical path
+  std::error_code failure;  // if there is no canonical path, as for a pipe, `path` is used as given
   const auto canonical = std::filesystem::canonical(path, failure);
   return descriptor::xml::source_file{failure ? path : canonical.string(), {content->begin(), content->end()}};
 }

@@ -19,8 +19,8 @@ namespace {
 
 constexpr std::size_t configuration_bytes_max = std::size_t{16} << 20U;
 
-/// Each configuration file is read twice: by Ice, and by `property_sources`. A pipe can be read only once, so its
-/// content is first copied into a file in memory.
+/// In-memory copies of the configuration files that are pipes. A pipe can be read only once, but each configuration
+/// file is read twice: by Ice, and by `property_sources`.
 struct copied_pipes {
   std::vector<os::file_descriptor> copies;
   std::map<std::string, std::string> pipe_by_copy;
@@ -80,7 +80,7 @@ result<bool> takes_instance_name_from_locator(const config::property_map& proper
                                               const config::start_options& start) {
   if (start.initialise_from_replica) return true;
   const std::filesystem::path path = config::value_of(properties, "IceGrid.Registry.LMDB.Path");
-  // The daemon may chdir to / before it opens the database.
+  // Resolve a relative path against / if the daemon will change to that directory before it opens the database.
   const auto database = os::measure_database(start.changes_directory ? "/" / path : path);
   if (!database && database.error().code == errc::not_found) return false;
   if (!database && database.error().code == errc::corrupt) return true;

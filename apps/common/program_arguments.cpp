@@ -40,7 +40,7 @@ result<void> parse_options(CLI::App& app, std::string_view program, std::vector<
     if (!word.starts_with("-")) return fail(errc::invalid_argument, "{}: {}", word, stray_message);
     const auto name = word.substr(0, word.find('='));
     auto meant = names_like(name, long_options_of(app));
-    // Docker and sudo call this option --user.
+    // Suggest --as for --user, which is what Docker and sudo call that option.
     if (name == "--user" && app.get_option_no_throw("--as") != nullptr) meant = {"--as"};
     const auto advice = meant.empty() ? fmt::format("{} --help lists the options", program) : did_you_mean(meant);
     return fail(errc::invalid_argument, "{}: no such option; {}", word, advice);

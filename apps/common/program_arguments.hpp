@@ -49,7 +49,7 @@ inline constexpr const char* connection_options_title = "Connection options";
 /// value to `properties`.
 void add_connection_options(CLI::App& parser, std::vector<std::pair<std::string, std::string>>& properties);
 
-/// `--stable` and `--allow-down`, for the commands that deploy.
+/// These two functions add the options `--stable` and `--allow-down` to a command that deploys.
 void add_stable_option(CLI::App& parser, std::string& time);
 void add_down_option(CLI::App& parser, bool& allows_down_nodes);
 

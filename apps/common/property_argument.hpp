@@ -6,7 +6,7 @@
 
 namespace muster::config {
 
-/// Carries the option `--agent` among a command's properties.
+/// The name of the internal property in which a command stores the value of its option `--agent`.
 inline constexpr const char* agent_property = "Muster.Command.Agent";
 
 /// Reads a property from an argument `--Name=Value`. As in Ice, `--Name` alone means 1. Returns nullopt for an option

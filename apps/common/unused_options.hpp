@@ -16,10 +16,10 @@ namespace muster::apps {
 void print_warning_once(std::string_view name, const std::string& message);
 /// Prints the warning "NAME has no effect CIRCUMSTANCE", once per name. `name` is an option or a property.
 void warn_of_unused(std::string_view name, std::string_view circumstance);
-/// Calls `warn_of_unused` for each argument whose name begins with one of the prefixes.
+/// Warns that an argument has no effect, for each argument whose name begins with one of the prefixes.
 void warn_of_unused_among(const property_arguments& arguments, std::initializer_list<std::string_view> prefixes,
                           std::string_view circumstance);
-/// Calls `warn_of_unused` for each argument whose name is not in `used`.
+/// Warns that an argument has no effect, for each argument whose name is not in `used`.
 void warn_of_unused_except(const property_arguments& arguments, std::initializer_list<std::string_view> used,
                            std::string_view circumstance);
 

@@ -24,12 +24,12 @@ struct agent_options {
   std::string name{};
   std::string bind{};
   std::string client{};
-  std::vector<std::string> join{};  ///< each `HOST` or `HOST:PORT`
+  std::vector<std::string> join{};  ///< the server agents to join, each as `HOST` or `HOST:PORT`
   std::string data{};
   std::string tls{};
   std::vector<std::string> etcd{};
   std::string services{};
-  std::vector<std::string> meta{};  ///< each `KEY=VALUE`
+  std::vector<std::string> meta{};  ///< the node's metadata, each as `KEY=VALUE`
   std::string zone{};
 };
 
@@ -37,8 +37,8 @@ struct agent_command_line : registry_command_line {
   agent_options options;
 };
 
-/// Parses the arguments after the name of the subcommand. Fails with `invalid_argument` and one sentence about an
-/// invalid argument, or about options that exclude each other.
+/// Parses the arguments after the name of the subcommand. Fails with `invalid_argument` and a message that names an
+/// invalid argument, or options that exclude each other.
 [[nodiscard]] result<agent_command_line> parse_agent_command_line(std::string_view program,
                                                                   std::span<const std::string> arguments);
 

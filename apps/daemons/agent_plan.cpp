@@ -50,14 +50,15 @@ result<agent_plan::server_address> read_server_address(const std::string& text) 
 /// A possible default for --bind. Candidates sort best first, so the choice does not depend on the order of DNS
 /// records.
 struct bind_candidate {
-  /// `listed` means that --join has an address of this machine, which is usual if all servers have the same --join.
+  /// How the address was found, best first. `listed` means that --join names this machine's own address, which is usual
+  /// if all server agents have the same --join.
   enum class kind : std::uint8_t { listed, routed, for_containers, loopback };
 
   kind found_as{};
   std::size_t server_index{0};
   bool is_version_6{false};
-  /// Smaller if the address shares a longer prefix with the server's. This prefers the server's own network to the
-  /// default route, which also matches any dead address.
+  /// Smaller if this address shares a longer prefix with the server agent's. This favours an address in the server
+  /// agent's own subnet over that of the default route, which matches even an unreachable host.
   std::ptrdiff_t distance{0};
   config::ip_address address{};
 
@@ -96,7 +97,8 @@ result<std::string> default_bind_of(const std::vector<agent_plan::server_address
       if (!candidate && !is_on_loopback(address) && unreached.empty()) unreached = host;
     }
   }
-  // During boot, loopback and bridges exist before the real network. Do not choose them while it may still come up.
+  // Do not settle for a loopback or container bridge address while the real network may still come up. During boot,
+  // those interfaces exist first.
   const bool may_improve =
       !best || best->found_as == kind::loopback || (best->found_as == kind::for_containers && network.external.empty());
   if (best && (unreached.empty() || !may_improve)) return to_text(best->address);
@@ -204,7 +206,8 @@ std::string ice_endpoint_of(const agent_plan& plan, const std::string& host, std
                      host.find(':') == host.npos ? host : '"' + host + '"', port);
 }
 
-/// Requires a certificate with a role at the server endpoints. Otherwise anybody could register an adapter.
+/// Makes the registry's server endpoints, where adapters register, accept only certificates with the role `server` or
+/// `agent`. Otherwise any caller could register an adapter.
 void restrict_server_endpoints(const config::property_map& given, config::property_map& out) {
   const std::string adapter_rule = "IceSSL.TrustOnly.Server.IceGrid.Registry.Server";
   // If the operator has trust rules or a plug-in, use an IceSSL rule instead of Muster's own role check. Only an IceSSL
@@ -250,7 +253,7 @@ void add_server_properties(const agent_plan& plan, const config::property_map& g
 }
 
 std::string headline_of(const config::node_settings& settings, first_contact contact) {
-  // Ignore the failure at the agent's own replica, which opens its client port only after it has joined.
+  // Ignore a failure to connect to the agent's own replica, which opens its client port only after it has joined.
   const auto is_own = [&](const auto& failed) {
     return failed.first.starts_with(settings.registry->endpoints.client + ' ');
   };

@@ -27,7 +27,8 @@ struct agent_plan {
   bool may_run_programs{true};  ///< false if the certificate forbids programs
   bool starts_as_master{false};
 
-  /// If this is true, anybody on the network could pose as a replica and tell the agent to run programs.
+  /// Whether the agent uses the network with --insecure. Any host could then pose as a replica and tell the agent to
+  /// run programs.
   [[nodiscard]] bool trusts_network() const noexcept { return options.is_insecure && is_beyond_loopback; }
 };
 
@@ -39,7 +40,7 @@ struct agent_plan {
 /// Fails with `unavailable` while the machine lacks an address at which the agent is to listen.
 [[nodiscard]] result<void> check_addresses(const agent_plan& plan);
 
-/// Whether the route to the servers now uses a local address other than the plan's `bind`. It may block.
+/// Whether the route to the server agents now uses a local address other than the plan's `bind`. It may block.
 [[nodiscard]] bool has_moved(const agent_plan& plan);
 
 /// Sets `plan.is_beyond_loopback` if a `given` property uses a non-loopback address. Fails if the options do not allow

@@ -17,14 +17,15 @@ namespace muster::apps {
 /// sessions nor a replica to begin serving. Only the main thread calls it.
 class agent_process {
  public:
-  /// `settings.agent` must be set. `collocated` is null, or an open replica. It and `node` must outlive this object.
+  /// `settings.agent` must be set. `collocated` is the opened replica in this process, or null. `collocated` and `node`
+  /// must outlive this object.
   agent_process(const config::node_settings& settings, registry_process* collocated, node_driver& node, event_log& log);
   agent_process(const agent_process&) = delete;
   agent_process& operator=(const agent_process&) = delete;
   ~agent_process();
 
-  /// Loads the agent's state and opens its ports. The node must already have locked its directory. See `machine_watch`
-  /// for `on_address_lost`.
+  /// Loads the agent's state and opens its ports. The node must already have locked its directory. `on_address_lost` is
+  /// called every few seconds while the machine lacks the agent's address.
   [[nodiscard]] result<void> open(const config::property_map& properties, const Ice::CommunicatorPtr& communicator,
                                   std::function<void()> on_address_lost, os::passed_sockets inherited);
   /// Reads the directory of service definitions again, and logs the outcome. Any thread may call it after `open`.

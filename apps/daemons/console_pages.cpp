@@ -17,7 +17,7 @@ os::http_routes console_pages() {
                                {{"Content-Security-Policy", policy}, {"Referrer-Policy", "same-origin"}}};
     };
   };
-  // The location is relative, because a proxy may serve the replica below a path.
+  // Redirect to a relative URL, because a reverse proxy may serve the replica under a path prefix.
   const auto redirect = [] {
     return os::http_response{302, "text/plain", "The console is at /ui/.\n", {{"Location", "ui/"}}};
   };

@@ -4,7 +4,8 @@
 
 namespace muster::apps {
 
-/// The files of the console below /ui/. They hold no data of the grid, so they need no login.
+/// Returns the routes that serve the web console's static files under /ui/. They hold no data of the grid, so they need
+/// no login.
 [[nodiscard]] os::http_routes console_pages();
 
 }  // namespace muster::apps

@@ -24,7 +24,8 @@ namespace {
 /// text followed by the daemon's name.
 constexpr std::string_view trial_passed = "the configuration is valid for ";
 
-/// Fails if the installed program would not start, or could not read the stored data.
+/// Checks the installed binary before a reload. Fails if that binary would not start, or could not read the stored
+/// data.
 result<void> examine_successor(const daemon_description& description, const os::own_program& program,
                                const lifetime& running) {
   using question = os::own_program::question;
@@ -71,7 +72,9 @@ int run_trial(const daemon_description& description) {
     void write(const event& /*entry*/) override {}
   } no_log;
   lifetime process_lifetime;
-  const os::file_descriptor to_parent{::dup(STDOUT_FILENO)};  // Ice.StdOut and Ice.StdErr redirect both streams
+  // Save standard output, to report the result to the parent. The checks may redirect it through Ice.StdOut, and
+  // standard error through Ice.StdErr.
+  const os::file_descriptor to_parent{::dup(STDOUT_FILENO)};
   const auto outcome = description.check_configuration()
                            .and_then([&] { return os::log::open(description.log); })
                            .and_then([&](const auto&) { return description.make(no_log, process_lifetime)->check(); });
@@ -129,14 +132,15 @@ int serve(const daemon_description& description, const os::own_program& program,
   }
   auto reason = loaded.explain(opened ? process_lifetime.wait() : opened.error().message);
   std::optional running_listener{*std::move(listener)};
-  if (wants_reload) running_listener.reset();  // later signals stay pending for the new process
+  // Before a reload, stop handling signals, so that later ones stay pending for the new process.
+  if (wants_reload) running_listener.reset();
   if (reason.empty() && wants_reload && !wants_stop) {
     log.write(event{severity::info, "reloading"}.with(description.kind, description.name));
     reason = program.replace(process->hand_over()).message;
   }
   os::notify_stopping();
   if (!reason.empty()) {
-    // The reason must appear exactly once on standard error.
+    // The reason for a failure must appear exactly once on standard error.
     // - If the log goes elsewhere, write both a log line and a plain message.
     // - If the log goes to standard error, write only one: the plain message if the start failed, else the log line.
     const bool logs_to_standard_error = description.log.target == config::log_target::standard_error;
@@ -236,7 +240,8 @@ int run_daemon(const daemon_description& description) {
   const auto log = redirected.and_then([&] { return os::log::open(description.log); });
   if (!log) print_error(description.program, description.loaded_configuration.explain(log.error().message));
   const int status = log ? serve(description, program, **log, link ? &*link : nullptr, std::move(inherited)) : 1;
-  // At this point the reason for a failure has been written to standard error.
+  // Tell the waiting parent that the start failed. The reason is already on standard error, so only name the file if
+  // Ice.StdErr redirects that stream.
   if (status != 0 && link) {
     const bool is_in_file = redirected && !error_file.empty();
     link->report_failed_start(is_in_file ? "the start failed; the reason is in Ice.StdErr=" + error_file : "");

@@ -73,8 +73,8 @@ class daemon_process {
   /// Stops cleanly, within a bounded time, and closes everything that was opened.
   virtual ~daemon_process() = default;
 
-  /// Fails if `open` would fail after a reload. The trial run calls this instead of `open`, while the running daemon
-  /// still holds the data and the ports.
+  /// Fails if `open` would fail after a reload. The trial process that validates a reload calls this instead of `open`,
+  /// while the running daemon still holds the data and the ports.
   [[nodiscard]] virtual result<void> check() = 0;
   /// Takes over the previous process's sockets after a reload. Call it before `open`.
   virtual void inherit(os::passed_sockets&& /*sockets*/) {}
@@ -92,15 +92,16 @@ class daemon_process {
 
 struct daemon_description {
   std::string_view program;  ///< the command as the user typed it
-  std::string_view kind;     ///< a literal: "replica", "node" or "agent"
+  std::string_view kind;     ///< the kind of daemon, as a string literal: "replica", "node" or "agent"
   std::string name;
   config::daemon_request background;  ///< --daemon and related options
   config::log_settings log;
   configuration loaded_configuration;
-  std::vector<std::string> warnings;  ///< about the settings
+  std::vector<std::string> warnings;  ///< warnings about the settings, which are logged at startup
   std::vector<configured_host> hosts;
   std::function<std::unique_ptr<daemon_process>(event_log&, lifetime&)> make;
-  /// Set for a daemon that SIGUSR2 reloads. Reads the configuration again, and fails if a new process would.
+  /// Rereads the configuration, and fails if a new process would reject it. It is set only for a daemon that SIGUSR2
+  /// can reload.
   std::function<result<void>()> check_configuration{};
 };
 

@@ -17,7 +17,7 @@ namespace muster::apps {
 [[nodiscard]] net::certificate_needs certificate_needs_of(const config::node_settings& settings,
                                                           const config::property_map& properties);
 
-/// The text for `daemon_condition::certificate_warning`. Empty for a valid chain.
+/// Returns the warning that a daemon reports about its certificate, or an empty string if the chain is valid.
 [[nodiscard]] std::string to_warning(const cluster::certificate_status& status);
 
 }  // namespace muster::apps

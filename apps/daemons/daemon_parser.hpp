@@ -17,7 +17,7 @@ inline constexpr const char* daemon_exit_status =
 /// help lists them under `registry_heading`.
 void add_daemon_options(verb_parser& verb, registry_command_line& line, const std::string& registry_heading);
 
-/// Parses all options of `verb`, and completes the `line` that `add_daemon_options` was given.
+/// Parses a daemon's arguments into `line`, which must be the object that was passed to `add_daemon_options`.
 [[nodiscard]] result<void> parse_daemon_arguments(verb_parser& verb, registry_command_line& line,
                                                   std::span<const std::string> arguments);
 

@@ -20,8 +20,8 @@ class inspector {
   /// Events written to this log also appear in the facet `Logger`. Use this log to create the communicator that you
   /// pass to `open`.
   [[nodiscard]] event_log& log() noexcept { return log_; }
-  /// Call it once, before the first inspection. `on_shutdown` must end the process; it is called when an administrator
-  /// calls `shutdown` on the facet `Process`.
+  /// Gives the inspector its communicator. Call it once, before the first inspection. `on_shutdown` must end the
+  /// process; it is called when an administrator calls `shutdown` on the facet `Process`.
   void open(Ice::CommunicatorPtr communicator, std::function<void()> on_shutdown);
   /// Releases Ice's logger, which must not outlive the communicator, and destroys the communicator. Then waits for file
   /// reads in progress.

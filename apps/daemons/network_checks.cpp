@@ -97,8 +97,8 @@ result<void> await_network(std::string_view program, const std::function<result<
   const auto must_wait = [](const result<void>& found) { return !found && found.error().code == errc::unavailable; };
   auto outcome = check();
   if (!must_wait(outcome) || os::own_program::has_predecessor()) return outcome;
-  // Exit from a signal listener, because a lookup cannot be interrupted, and the first process of a container has no
-  // default action for these signals.
+  // Handle SIGINT and SIGTERM on a separate thread that exits the process. A DNS lookup cannot be interrupted, and the
+  // first process of a container has no default action for these signals.
   os::block_signals({SIGINT, SIGTERM});
   const auto listener = os::signal_listener::start({SIGINT, SIGTERM}, [](int /*signal*/) { std::_Exit(0); });
   const auto deadline = os::now() + wait_max;

@@ -18,13 +18,15 @@ namespace muster::apps {
 /// A host name or an IP address in a daemon's configuration.
 struct configured_host {
   enum class need : std::uint8_t {
-    nothing,        ///< the daemon does not listen there
+    nothing,        ///< the host is only published, so the machine need not have its address
     one_address,    ///< the machine must have one of the host's addresses
-    all_addresses,  ///< Ice listens on each address of a name
-    any_network,    ///< a wildcard, for which Ice publishes the addresses that the machine has at the start
+    all_addresses,  ///< the machine must have all of the host's addresses, because Ice listens on each
+    /// The host is a wildcard. The machine needs some network address, because Ice publishes those that exist at
+    /// startup.
+    any_network,
   };
 
-  std::string setting;  ///< the property or option
+  std::string setting;  ///< the name of the property or option that sets the host
   std::string host;
   need needs{need::nothing};
 };
@@ -42,10 +44,10 @@ struct daemon_parts {
 [[nodiscard]] result<void> check_own_hosts(const std::vector<configured_host>& hosts,
                                            const config::property_map& properties);
 
-/// A machine that boots may get its addresses, routes and names after the daemon has started. This function repeats
-/// `check` for up to two minutes while it fails with `unavailable`, and prints each new cause. A reload does not wait.
-/// SIGINT and SIGTERM exit the process meanwhile, so call it before you start a thread or open anything.
-/// Returns the last result of `check`.
+/// Waits for the network, which may come up after the daemon has started during boot. It repeats `check` for up to two
+/// minutes while it fails with `unavailable`, and prints each new cause. A reload does not wait. SIGINT and SIGTERM
+/// exit the process meanwhile, so call it before you start a thread or open anything. Returns the last result of
+/// `check`.
 [[nodiscard]] result<void> await_network(std::string_view program, const std::function<result<void>()>& check);
 
 /// Logs a warning for each name that resolves only to loopback. It works in the background, because a daemon that does

@@ -26,7 +26,7 @@ bool is_deploy_option(const std::string& argument) {
   return argument == "--deploy" || argument.starts_with(deploy_prefix);
 }
 
-/// `words` are `--deploy` (or `--deploy=FILE`) and the values after it.
+/// Parses the option `--deploy`. `words` are `--deploy` (or `--deploy=FILE`) and the values after it.
 result<deploy_request> read_deploy(std::span<const std::string> words) {
   deploy_request out;
   if (words.front().starts_with(deploy_prefix)) {
@@ -77,7 +77,7 @@ void declare_node(verb_parser& verb, node_command_line& line) {
                       "The unit's working directory. The example keeps the servers' files in data/servers."}}}},
       .examples = node_examples,
       .exit_status = daemon_exit_status};
-  // This only describes the option. `parse_node_command_line` takes it out before CLI11 sees it.
+  // Declare --deploy only for the help. `parse_node_command_line` removes it from the arguments before CLI11 sees them.
   verb.add_option("--deploy")
       ->description(
           "Deploy the application in FILE, or update it if it exists. TARGET selects the <target> elements with that "

@@ -27,8 +27,8 @@ struct node_command_line : registry_command_line {
   std::optional<deploy_request> deploy;
 };
 
-/// Parses the arguments after the name of the program or subcommand. `program` is that name, for error messages.
-/// Fails with `invalid_argument` and one sentence about an invalid argument.
+/// Parses the arguments after the name of the program or subcommand. `program` is that name, for error messages. Fails
+/// with `invalid_argument` and a message that describes an invalid argument.
 [[nodiscard]] result<node_command_line> parse_node_command_line(std::string_view program,
                                                                 std::span<const std::string> arguments);
 

@@ -69,15 +69,16 @@ class node_driver {
     search_->add(locator, grid_node::found_by::referral);
   }
   void add_collocated_locator(const std::shared_ptr<Ice::ObjectPrx>& locator) { search_->add_collocated(locator); }
-  /// Whether `open` has found the locators of all replicas that the node knows.
+  /// Whether the node's stored state lists some replicas, and has a locator for each of them. Call it after `open`.
   [[nodiscard]] bool has_stored_locators() const;
-  /// Gives the local locator access to the core. Call it after `start`.
+  /// Gives the local locator access to the node's state machine. Call it after `start`.
   [[nodiscard]] local_locator::node_access access();
   /// The locators of the replicas with which the node has sessions. Only the local locator calls it.
   [[nodiscard]] std::vector<std::shared_ptr<Ice::LocatorPrx>> replica_locators(std::string_view preferred);
-  /// Returns a function for `node::handle_grid_changed`. Any thread may call it while the driver exists.
+  /// Returns a callback that moves the node to another grid when the replica in this process switches databases. It
+  /// takes the old and the new database id. Any thread may call it while the driver exists.
   [[nodiscard]] std::function<void(uuid, uuid)> grid_changer();
-  /// Blocks until all servers have stopped.
+  /// Stops the node and its servers, and blocks until they have all stopped.
   void stop() { end_with(&grid_node::node::handle_stop); }
   /// Makes a slow `stop` print a notice on standard error, and kill the servers at a second Ctrl-C.
   void make_stop_interactive() noexcept { is_stop_interactive_ = true; }
@@ -88,13 +89,14 @@ class node_driver {
   [[nodiscard]] const lifetime::milestone& servers_installed() const noexcept { return servers_installed_; }
 
  private:
-  /// Returns a callback that any thread may call. `handle` points to a member function of the core. The callback makes
-  /// the strand call that function with the callback's arguments and the current time.
+  /// Returns a callback that any thread may call. `handle` points to a member function of the node's state machine. The
+  /// callback makes the strand call that function with the callback's arguments and the current time.
   template <typename Handle>
   auto input_callback(Handle handle);
   [[nodiscard]] grid_node::options core_options(const Ice::CommunicatorPtr& communicator) const;
   [[nodiscard]] result<void> recall();
-  /// Adds the stored replicas to the search, because the configured ones may be down or may have lost their data.
+  /// Makes the node also try the replicas in its stored state, because the configured ones may be down or may have lost
+  /// their data.
   void add_known_locators(const Ice::CommunicatorPtr& communicator);
   void apply_effects();
   void keep_measuring();
@@ -127,9 +129,11 @@ class node_driver {
   grid_node::recollection found_;
   std::atomic<std::shared_ptr<const grid_node::grid_view>> view_{std::make_shared<const grid_node::grid_view>()};
   std::optional<grid_node::node> core_;
-  /// Inputs that arrive before the core exists, such as the exit of a server that the previous node process started.
+  /// Inputs that arrive before the node's state machine exists, such as the exit of a server that the previous node
+  /// process started.
   std::vector<task> early_inputs_;
-  std::optional<os::revocation_gate> gate_;  ///< set only if Muster.Tls.RequireRoles is on
+  /// Rejects revoked certificates; set only if Muster.Tls.RequireRoles is on.
+  std::optional<os::revocation_gate> gate_;
   std::optional<ice::replica_connector> links_;
   std::optional<ice::replica_search> search_;
   std::optional<ice::server_calls> calls_;

@@ -68,7 +68,7 @@ node_process::node_process(config::node_settings settings, config::property_map 
       deploy_{std::move(deploy)},
       inspector_{log},
       lifetime_{process_lifetime},
-      // A collocated replica logs the warnings itself.
+      // Pass no log if a replica runs in this process, because that replica already logs the certificate warnings.
       certificate_{properties_, certificate_needs_of(settings_, properties_), settings_.registry ? nullptr : &log_},
       driver_{settings_, inspector_, process_lifetime} {}
 
@@ -79,7 +79,8 @@ node_process::~node_process() {
   if (agent_) agent_->driver().announce_shutdown();
   driver_.stop();
   os::passed_sockets unused;
-  if (locator_) locator_->stop(unused);  // stop it only now, because stopping servers still use it
+  // Stop the local locator after the servers, because they use it while they shut down.
+  if (locator_) locator_->stop(unused);
   agent_.reset();
   inspector_.close();  // destroys the communicator
   registry_.reset();   // the registry calls `driver_`, so destroy it first
@@ -164,8 +165,7 @@ result<void> node_process::open_communicator() {
   if (!communicator) return fail(std::move(communicator).error());
   communicator_ = *std::move(communicator);
   certificate_.use(ice::tls_context_of(communicator_));
-  // The inspector answers administrators' requests to read a file or to call an admin facet. It wraps the log, so that
-  // events also appear in the facet `Logger`.
+  // Open the inspector, which answers administrators' requests to read a file or to call an admin facet.
   inspector_.open(communicator_, [this] { lifetime_.end(/*reason=*/{}); });  // an empty reason means a clean stop
   return read_accounts();
 }
@@ -277,8 +277,8 @@ void node_process::start_driver(const std::shared_ptr<Ice::LocatorPrx>& collocat
   const auto locator = communicator_->getDefaultLocator();
   const auto endpoints = locator->ice_getEndpoints();
   if (!agent_ || endpoints.empty() || driver_.has_stored_locators()) return;
-  // The servers of --join may all be gone by now, so also try those that the agent remembers. Unlike the node's list,
-  // this includes servers that the grid has forgotten.
+  // Also try the server agents that this agent remembers, because those in --join may all be gone by now. Unlike the
+  // node's list of replicas, the agent's list includes machines that the grid has forgotten.
   for (const auto& server : agent_->driver().former_servers()) {
     const auto address = config::parse_host_port(server);
     if (!address) continue;
@@ -303,7 +303,8 @@ void node_process::await_first_token() {
 
 void node_process::print_ready_lines() {
   if (std::exchange(has_printed_ready_, true)) return;
-  // Scripts wait for the "ready" lines. A write error must not end the node, because that would stop its servers.
+  // Print the "ready" lines that scripts wait for. Ignore write errors, because a node that exits would stop its
+  // servers.
   if (communicator_->getProperties()->getPropertyAsInt("Ice.PrintAdapterReady") > 0) std::puts("IceGrid.Node ready");
   if (!settings_.servers_ready_token.empty()) std::puts((settings_.servers_ready_token + " ready").c_str());
   std::fflush(stdout);

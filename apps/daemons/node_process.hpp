@@ -15,7 +15,8 @@ namespace muster::apps {
 
 /// The daemon `muster node`. It can also run a registry replica in the same process. This collocated registry has its
 /// own communicator and threads, and the node reaches it like any other replica. The registry starts before the node
-/// and stops after it, so servers can always register their endpoints. The same holds for an agent.
+/// and stops after it, so servers can always register their endpoints. An agent in this process also starts before the
+/// node and stops after it.
 class node_process final : public daemon_process {
  public:
   node_process(config::node_settings settings, config::property_map properties,
@@ -25,7 +26,7 @@ class node_process final : public daemon_process {
   /// Sets the function that builds the startup banner. The banner is printed once the daemon serves, or has waited a
   /// few seconds for a replica.
   void set_greeting(std::function<std::string(const first_contact&)> write) { greeting_ = std::move(write); }
-  /// Sets what happens when the machine loses the agent's address; see `machine_watch`. Call it before `open`.
+  /// Sets a callback that runs every few seconds while the machine lacks the agent's address. Call it before `open`.
   void on_address_lost(std::function<void()> react) { on_address_lost_ = std::move(react); }
   void make_stop_interactive() noexcept { driver_.make_stop_interactive(); }
   [[nodiscard]] result<void> check() override;
@@ -37,7 +38,7 @@ class node_process final : public daemon_process {
   [[nodiscard]] event_log& log() override { return log_; }
 
  private:
-  /// Creates the communicator, and calls `read_accounts`.
+  /// Creates the Ice communicator, and loads the mapping of user accounts.
   [[nodiscard]] result<void> open_communicator();
   /// Fills `users_`, which maps the user in a server's descriptor to the operating system account that runs the server.
   [[nodiscard]] result<void> read_accounts();
@@ -52,7 +53,8 @@ class node_process final : public daemon_process {
   [[nodiscard]] result<void> open_registry();
   [[nodiscard]] result<void> open_agent(os::passed_sockets inherited);
   void start_driver(const std::shared_ptr<Ice::LocatorPrx>& collocated_locator);
-  /// Waits, for a limited time, until the first token is stored. A script may use it as soon as the daemon is ready.
+  /// Waits, for a limited time, until the grid's first admin token is stored, because a script may use it as soon as
+  /// the daemon is ready.
   void await_first_token();
   /// Returns the warning about the certificate, if any. Any thread may call it.
   std::string check_certificate();
@@ -80,7 +82,8 @@ class node_process final : public daemon_process {
   std::optional<agent_process> agent_;
   Ice::CommunicatorPtr communicator_;
   ice::server_calls::accounts users_;
-  std::optional<os::strand> replica_retry_;  ///< only if the replica's disk has failed at the start
+  /// Runs the timer that makes the agent exit and retry its replica. Set only if the replica's disk failed at startup.
+  std::optional<os::strand> replica_retry_;
 };
 
 /// Before a reload: fails if a new process would refuse this configuration.

@@ -52,8 +52,8 @@ std::vector<listener> listeners_of(const config::node_settings& settings, const 
 
 bool is_port_of_parent(std::uint16_t port) {
   const auto told = os::own_program::ports_of_parent();
-  // Also check the running daemon's sockets: if it is still starting, it may have opened the port after it sent its
-  // list.
+  // Besides the list of ports that the running daemon has passed, check its actual sockets. If it is still starting, it
+  // may have opened the port after it made that list.
   return (told && told->contains(port)) || os::listens_on(::getppid(), port);
 }
 

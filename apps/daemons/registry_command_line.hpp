@@ -15,10 +15,10 @@ class verb_parser;
 
 /// The options for running as a daemon. They are the same as those of icegridregistry.
 struct daemon_request {
-  bool is_enabled{};              ///< --daemon
+  bool is_enabled{};              ///< --daemon: run in the background
   std::string pid_file;           ///< --pidfile; relative to the directory in which the command was started
-  bool keeps_file_descriptors{};  ///< --noclose
-  bool keeps_directory{};         ///< --nochdir
+  bool keeps_file_descriptors{};  ///< --noclose: keep inherited file descriptors open
+  bool keeps_directory{};         ///< --nochdir: do not change the working directory to /
 };
 
 /// The parsed command line of `muster registry` and of `icegridregistry`.
@@ -34,7 +34,7 @@ struct registry_command_line {
 };
 
 /// Parses the arguments after the name of the program or subcommand. `program` appears in error messages. Fails with
-/// `invalid_argument` and one sentence about the first invalid argument.
+/// `invalid_argument` and a message that describes the first invalid argument.
 [[nodiscard]] result<registry_command_line> parse_registry_command_line(std::string_view program,
                                                                         std::span<const std::string> arguments);
 

@@ -259,7 +259,8 @@ registry::audit_sink replica_core::make_audit_sink() {
 result<registry::trust_ports> replica_core::open_trust(const own_node& node) {
   auto machines = open_kept_file(storage_.directory, "machines", log_);
   auto revocations = open_kept_file(storage_.directory, "revocations", log_);
-  // Without these files, the replica would accept revoked certificates, so it must not start.
+  // Fail the start if the files of machines or revocations cannot be read, because the replica would accept revoked
+  // certificates.
   if (!machines || !revocations) return fail(machines ? revocations.error() : machines.error());
   registry::trust_ports out{*std::move(machines), *std::move(revocations), node.revoked};
   if (settings_.requires_roles) {
@@ -389,7 +390,7 @@ replica_core::~replica_core() {
   if (has_started_) await_stop_step(std::bind_front(&registry::service::stop, service_.get()), log_);
   if (peers_) peers_->close();
   background_.stop();
-  // Ice's callbacks post to the strand, so it runs until the communicator is destroyed.
+  // Destroy the communicator while the strand still runs, because Ice's callbacks post to the strand.
   setup_.close_communicator();
   strand_.stop();
 }
@@ -432,7 +433,8 @@ result<void> replica_front_ends::open_http(os::http_routes pages) {
 
 result<void> replica_front_ends::renew_https_certificate(const net::tls_context& renewed) {
   if (auto replaced = http_->replace_certificate(renewed.get()); !replaced) return replaced;
-  // IceSSL keeps the certificate that it read at the start. If Ice uses that one, its expiry still needs a warning.
+  // Monitor the renewed certificate's expiry only if Ice does not use TLS. Otherwise keep monitoring the old
+  // certificate, which IceSSL uses until a restart.
   if (!ice_uses_tls(setup_.properties)) setup_.certificate.use(renewed.get());
   return {};
 }
@@ -512,7 +514,7 @@ void registry_process::start() {
 
 registry_process::~registry_process() {
   leave_rollouts();
-  import_.reset();  // stop it first, because a master rejects its changes during a switchover
+  import_.reset();  // Stop the import first, because the master would reject the imported changes during a switchover.
   if (core_) core_->pass_role_on();
 }
 

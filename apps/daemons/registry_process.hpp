@@ -43,7 +43,8 @@ namespace muster::apps {
 
 /// A replica's settings, and the objects that are created from them before the database or any port is opened.
 struct replica_setup {
-  /// The threads of these workers call into `replica_core`, so it takes ownership and destroys them first.
+  /// The password checkers and the arbiter's client. Their threads call into `replica_core`, which therefore takes
+  /// ownership of them and destroys them first.
   struct workers {
     std::unique_ptr<os::crypt_password_worker> client_passwords;
     std::unique_ptr<os::crypt_password_worker> admin_passwords;
@@ -73,7 +74,7 @@ struct replica_setup {
   ice::verifier_sources passwords{};
   workers own_workers{};
   std::unique_ptr<net::tls_files> https_files{};  ///< ownership moves to `replica_front_ends`
-  std::shared_ptr<ice::plugin_facade> facade{};   ///< plug-ins keep it until the process ends
+  std::shared_ptr<ice::plugin_facade> facade{};   ///< the registry's interface for plug-ins, which keep it until exit
   Ice::CommunicatorPtr communicator{};
   std::optional<ice::icegrid_bridge> bridge{};
 };
@@ -97,7 +98,8 @@ struct replica_storage final : registry::diverged_tail_files {
 
 /// The node that runs in the same process as a replica, if there is one.
 struct own_node {
-  std::function<void(uuid, uuid)> on_other_database{[](uuid, uuid) {}};  ///< see `registry::service::ports`
+  /// Called with the old and the new database id when the replica switches to another database.
+  std::function<void(uuid, uuid)> on_other_database{[](uuid, uuid) {}};
   trust::revocations revoked{};
 };
 
@@ -111,7 +113,7 @@ class replica_core {
 
   [[nodiscard]] result<void> open(std::function<void()> on_ready, const own_node& node);
   void start();
-  /// From now on the gateway gets each new view of the services.
+  /// Sends each new view of the services to `sink`, the gateway to the cluster of actors.
   void attach_gateway(gateway::view_sink sink);
   /// On a master with an arbiter, performs a switchover to a slave. Blocks for a few seconds at most.
   void pass_role_on();
@@ -121,8 +123,8 @@ class replica_core {
 
   [[nodiscard]] registry::service& service() const { return *service_; }
   [[nodiscard]] const ice::registry_host& host() const { return *host_; }
-  /// Publishes the machine's current addresses, and returns the new internal proxy. Blocks until the background thread
-  /// has done so. See `probes::address_watch::ports::publish`.
+  /// Publishes the machine's current addresses in the replica's endpoints, and returns its new internal proxy. Blocks
+  /// until the background thread has done so.
   [[nodiscard]] catalog::encoded_proxy publish_current_addresses();
   [[nodiscard]] arbiter::port* arbiter() const { return workers_.arbiter.get(); }
   [[nodiscard]] front_end::http_front_end& http_front_end() { return *http_front_end_; }
@@ -143,7 +145,7 @@ class replica_core {
   event_log& log_{setup_.log};
   os::strand strand_{{.name = "replica"}};
   os::strand background_{{.name = "background"}};  ///< for slow work, such as opening endpoints and calling observers
-  /// For API requests that arrive through Ice admin sessions.
+  /// Runs the API requests that arrive through Ice admin sessions.
   os::strand routes_{{.name = "routes", .queue_max = 1024}};
   std::optional<ice::node_listener> nodes_;
   std::shared_ptr<registry::administration> administration_;
@@ -158,7 +160,7 @@ class replica_core {
   bool has_started_{false};
 };
 
-/// A replica's ports for HTTP and DNS, and its place in a cluster of actors.
+/// A replica's ports for HTTP and DNS, and its membership in a cluster of actors.
 class replica_front_ends {
  public:
   replica_front_ends(replica_setup& setup, replica_core& core) : setup_{setup}, core_{core} {}
@@ -188,7 +190,7 @@ class registry_process final : public daemon_process {
   registry_process(config::registry_settings settings, config::property_map properties, event_log& log,
                    lifetime& process_lifetime)
       : setup_{std::move(settings), std::move(properties), process_lifetime, inspector{log}} {}
-  /// A master with an arbiter first performs a switchover, while it is still serving.
+  /// Stops the replica. A master with an arbiter first performs a switchover, while it is still serving.
   ~registry_process() override;
 
   /// Checks password files, certificates and host names before it opens the database or any port.
@@ -203,11 +205,11 @@ class registry_process final : public daemon_process {
   /// Connects the replica to the node in this process. Call it before `open`.
   void set_own_node(own_node node) { node_ = std::move(node); }
 
-  /// See `rollout_requests::leave`.
+  /// Leaves the running rollouts to the next master. Call it before stopping any server, which would fail its rollout.
   void leave_rollouts() {
     if (core_) core_->leave_rollouts();
   }
-  /// Whether this replica is about to store the first token of its grid.
+  /// Whether this replica is about to store the first admin token of its grid.
   [[nodiscard]] bool awaits_first_token() const;
 
   /// Whether the replica has set a corrupt database aside and has no new one yet. Any thread may call it after `open`.

@@ -11,9 +11,9 @@
 
 namespace muster::apps {
 
-/// Opens the database of a starting replica. A copied database is marked for a new term. A corrupt one is repaired if
-/// no needed data is lost, or else set aside if another replica may supply the data. Otherwise the call fails, names
-/// the remedy and changes nothing. `directory` and `log` must outlive the store.
+/// Opens the database of a starting replica. If the files are a copy, as made by cp, a master begins a new term. A
+/// corrupt database is repaired if no needed data is lost, or else set aside if another replica may supply the data.
+/// Otherwise the call fails, names the remedy and changes nothing. `directory` and `log` must outlive the store.
 [[nodiscard]] result<std::unique_ptr<os::lmdb_store>> open_replica_database(const os::data_directory& directory,
                                                                             const config::registry_settings& settings,
                                                                             event_log& log);

@@ -128,7 +128,8 @@ int run_agent(std::string_view program, const std::vector<std::string>& argument
     case action::run: break;
   }
   drop_recovery_after_reload(line->start);
-  line->start.force |= line->options.is_dev;  // --dev must never join a real grid and copy its data
+  // Imply --force with --dev, so that a development agent never joins a real grid and copies its data.
+  line->start.force |= line->options.is_dev;
 
   auto plan = await_plan(program, *line);
   if (!plan) return fail_start(program, plan.error());
@@ -171,8 +172,8 @@ int run_agent(std::string_view program, const std::vector<std::string>& argument
                                                   process_lifetime);
     if (parsed->settings.agent) process->set_greeting(std::bind_front(greeting_of, *plan, parsed->settings));
     if (plan->options.is_dev) process->make_stop_interactive();
-    // If a client agent's address changes, a reload finds the new one. A server agent keeps its address, because the
-    // other machines look for it there.
+    // Reload a client agent when its address changes, so that it picks the new one. A server agent keeps its address,
+    // because the other machines look for it there.
     const auto& agent = parsed->settings.agent;
     if (agent && line->options.bind.empty() && !plan->options.is_server && agent->address == plan->options.bind) {
       process->on_address_lost([&plan] {

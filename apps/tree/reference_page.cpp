@@ -24,7 +24,7 @@ The page is generated from the tree of commands in `apps/`. To update it, run
 `MUSTER_REWRITE_EXPECTED=1 ./dev test --filter command_tree`.
 )";
 
-/// Maps a term and its explanation to the first command that has them.
+/// For each option or argument with its description, the first command that documents it. Later commands link there.
 using explanations = std::map<std::pair<std::string, std::string>, std::string>;
 
 bool has_parameters(const page_section& section) { return section.title == "Arguments" || section.title == "Options"; }
@@ -52,8 +52,8 @@ std::string markdown_table(const std::vector<page_entry>& entries) {
   return out;
 }
 
-/// Formats a table of the entries that no earlier command has explained. An "Also:" sentence follows, with links to the
-/// earlier explanations and with `links`.
+/// Formats a command's options or arguments as a Markdown table. Entries that an earlier command has documented appear
+/// only as links in a final "Also:" sentence, together with `links`.
 std::string markdown_entries(const std::vector<page_entry>& entries, const std::string& command,
                              explanations& explained, const std::vector<std::string>& links = {}) {
   std::vector<page_entry> own;

@@ -14,7 +14,7 @@
 namespace muster::config {
 namespace {
 
-/// Each row has words that Muster and other tools use for the same thing.
+/// Synonyms for "did you mean" suggestions. Each row has words that Muster and other tools use for the same thing.
 constexpr auto synonym_rows = std::to_array<std::string_view>({
     "list ls ps",
     "remove rm delete del revoke destroy deregister forget",
@@ -41,7 +41,7 @@ constexpr std::size_t unrelated = std::numeric_limits<std::size_t>::max();
 std::size_t remoteness(std::string_view word, std::string_view name) {
   if (word == name) return 0;
   if (are_synonyms(word, name)) return 1;
-  // Dashes do not count, so that `-json` is near `--json`, and `--x` is not near `--on`.
+  // Ignore leading dashes when comparing, so that `-json` is similar to `--json`, but `--x` is not similar to `--on`.
   const auto typed = trim_front(word, "-");
   const auto meant = trim_front(name, "-");
   const std::size_t typos = typed.size() >= 3 && meant.starts_with(typed) ? 1 : edit_distance(typed, meant);

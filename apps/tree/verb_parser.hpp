@@ -63,7 +63,8 @@ class verb_parser : public CLI::App {
     kept_.push_back(values);
     return *values;
   }
-  /// Like `keep`, for values that need no further check: parsing assigns them to `parsed`.
+  /// Makes an object in which options store their values. After parsing, it is assigned to `parsed` without further
+  /// checks.
   template <typename Values>
   Values& values_for(auto& parsed) {
     auto& values = keep<Values>();
@@ -108,7 +109,7 @@ class verb_parser : public CLI::App {
   std::vector<std::shared_ptr<void>> kept_;
 };
 
-/// The name of an option's value, or that of a positional argument.
+/// Returns the placeholder that the help shows for an option's value or for a positional argument, such as FILE.
 [[nodiscard]] inline std::string value_name_of(const CLI::Option& option) {
   return option.get_type_name().empty() ? option.get_name() : option.get_type_name();
 }

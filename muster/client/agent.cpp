@@ -16,7 +16,7 @@ result<config::instance_list> follow_for_seeds(const std::string& service, std::
   auto link = agent_link::make({.log = log.get()});
   if (!link) return fail(std::move(link).error());
   try {
-    // Failing instances are seeds too, because an instance's health check may pass only after it has joined the
+    // Use failing instances as seeds too, because an instance's health check may pass only after it has joined the
     // cluster. The callback exists only to keep the log alive.
     const auto watch = owning_process::make_shared<follower>(
         std::make_shared<agent_link>(*std::move(link)), service, [log](const service_view&) {},
@@ -60,8 +60,8 @@ registration agent::offer(service_instance instance, any_duration ttl) const {
   if (const duration length = ttl; length < std::chrono::seconds{1} || length > std::chrono::hours{24}) {
     throw refused{{errc::invalid_argument, "an offer's TTL must be from 1 s to 24 h"}};
   }
-  // The default id includes the host, because a server that is used without agents needs ids that differ between
-  // machines.
+  // Include the host in the default id. If programs on several machines register directly at one server, without local
+  // agents, their ids must differ.
   const auto host = instance.address.empty() ? os::host_name() : instance.address;
   if (instance.id.empty()) instance.id = fmt::format("{}-{}-{}", instance.name, host, instance.port);
   if (auto valid = check_limits(instance); !valid) throw refused{std::move(valid).error()};

@@ -48,7 +48,7 @@ class [[nodiscard]] registration {
 
 /// A snapshot of a service's instances.
 struct service_view {
-  std::vector<service_instance> instances;  ///< the passing ones, sorted by id; each has an address
+  std::vector<service_instance> instances;  ///< the healthy instances, sorted by id; each has an address
   /// True if the agent has not answered yet, is unreachable, or is partitioned from the grid. `instances` is then the
   /// last known list.
   bool is_stale{true};
@@ -85,7 +85,8 @@ class agent {
  public:
   using callback = std::function<void(const service_view&)>;
 
-  /// Throws `refused` for a bad option or variable. The agent need not run yet.
+  /// Creates a client without connecting, so the agent need not be running yet. Throws `refused` for an invalid option
+  /// or environment variable.
   explicit agent(const agent_options& options = {});
 
   /// Registers `instance` with a TTL check, which fails `ttl` after this process has died. Registers it again whenever

@@ -39,7 +39,7 @@ result<agent_access> find_agent(const agent_options& given, std::string_view add
   if (url.find('/') == std::string::npos) {
     url = fmt::format("http://{}{}", url, split_authority(url).port ? "" : ":8500");
   }
-  // The message does not repeat the URL, which may contain a password.
+  // Reject an invalid URL without quoting it, because it may contain a password.
   if (!curl::endpoint_of(url) || url.find_first_of("@?# ") != std::string::npos) {
     return fail(errc::invalid_argument, "{} a URL such as http://127.0.0.1:8500", address_source);
   }

@@ -42,8 +42,8 @@ inline constexpr duration answer_timeout = std::chrono::seconds{3};
   return std::min<duration>(patience, std::chrono::years{10});
 }
 
-/// Remembers which process created an object, to detect a `fork`. A forked child lacks its parent's threads, and would
-/// wait for them for ever.
+/// Remembers which process created an object, to detect a `fork`. A forked child must not wait for the object's
+/// threads, because they exist only in the parent.
 class owning_process {
  public:
   [[nodiscard]] bool is_this() const noexcept { return id_ == ::getpid(); }
@@ -60,8 +60,8 @@ class owning_process {
   pid_t id_{::getpid()};
 };
 
-/// Exponential backoff for consecutive failures. A single failure does not count as lasting, because an agent closes
-/// its connections when it reloads.
+/// Exponential backoff for consecutive failures. `is_lasting` is true only from the second failure on, because one
+/// failure is normal when the agent reloads and closes its connections.
 class retry_backoff {
  public:
   /// Returns the delay before the next attempt. It doubles from 50 ms to 2 s. Jitter shortens it by up to half, so that

@@ -48,11 +48,11 @@ class follower::query_loop {
   /// How long a blocking query waits. It is short, because a hanging agent is detected only when a query times out.
   static constexpr std::chrono::seconds blocking_time{10};
 
-  /// Fetches the service's instances. If `index_` is set, blocks until the index changes. A query that wakes the
-  /// service blocks until an instance passes.
+  /// Fetches the service's instances. If `index_` is set, blocks until the index changes. A query that starts an
+  /// on-demand service blocks until an instance is healthy.
   result<service_view> query() {
-    // Alternate between waking and plain blocking queries, because the agent answers at once if it cannot wake the
-    // service.
+    // Ask the agent to start the on-demand service only in every second query. If it cannot start the service, it
+    // answers at once, so the plain blocking query in between prevents a busy loop.
     is_waking_ = options_.wakes && !index_.empty() && !is_waking_;
     // Poll more often while the view is stale, because the index does not change when the agent reaches a replica
     // again.
@@ -94,7 +94,7 @@ class follower::query_loop {
     return quick_answers_ == quick_answers_max ? slow_pace : duration{0};
   }
 
-  /// Handles a failed query, and returns the pause before the next one.
+  /// Records a failed query, and returns the pause before the next one. Repeated failures mark the view as stale.
   duration handle_failure(const error& cause) {
     if (is_waking_) {
       write_once(event{severity::warning, "service_not_woken"}, cause, logged_wake_failure_,
@@ -116,7 +116,8 @@ class follower::query_loop {
     return pause;
   }
 
-  /// Warns if ACLs may have hidden instances. Consul reports such filtering only to a caller that has a token.
+  /// Warns if Consul's ACLs may have hidden instances. Consul reports that only to a caller with a token, so without a
+  /// token this warns of an empty list under a default policy of `deny`.
   void warn_if_filtered(curl::http_response& answer, bool is_empty) {
     const auto warn = [this](const char* why) {
       write_once(event{severity::warning, "service_list_filtered"}, {errc::permission_denied, why}, logged_filter_,
@@ -173,7 +174,7 @@ class follower::query_loop {
   const agent::callback on_change_;
   follow_options options_;
   std::string index_;      ///< the `X-Consul-Index` of the last answer; empty after a failure
-  bool is_waking_{false};  ///< the latest query has asked the agent to wake the service
+  bool is_waking_{false};  ///< the latest query has asked the agent to start the on-demand service
   retry_backoff backoff_;
   int quick_answers_{0};  ///< consecutive answers that came quickly and changed nothing
   std::string logged_failure_;

@@ -39,7 +39,8 @@ result<void> renewer::status(duration patience) const {
   return status_;
 }
 
-// A stop does not interrupt a running request, because the deregistration could then overtake that request.
+// The thread's loop, which keeps the instance registered until `stop` is requested. A running HTTP request is not
+// interrupted, because the deregistration could then overtake it.
 void renewer::work(const std::stop_token& stop) {
   retry_backoff backoff;
   std::shared_ptr<const ttl_offer> registered;  // the last offer that the agent has accepted
@@ -76,11 +77,12 @@ void renewer::work(const std::stop_token& stop) {
   deregister(id);
 }
 
-// Failures are ignored, because the agent removes the instance anyway after its TTL has expired.
+// Removes the instance from the agent. Failures are ignored, because the agent removes it anyway after its TTL has
+// expired.
 void renewer::deregister(const std::string& id) {
   if (link_->is_hanging()) return;
-  // Check whether another process has taken over the id. This request also replaces an idle connection that the agent
-  // has closed.
+  // Do not deregister the id if another process has registered it since. As a side effect, this request reconnects if
+  // the agent has closed the idle connection.
   const auto listed =
       link_->call(*client_, {"GET", "/v1/agent/health/service/id/" + percent_encode(id)}, answer_timeout);
   const auto shows = [&](std::string_view text) { return listed && listed->body.find(text) != std::string::npos; };

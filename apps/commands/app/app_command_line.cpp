@@ -13,7 +13,8 @@ namespace {
 struct app_verb_row {
   app_verb verb;
   std::string_view name;
-  std::string_view operand;  ///< "FILE", "APP" for several, "NAME" for one application, or empty
+  /// The verb's positional argument: "FILE", "APP" (several applications), "NAME" (one application), or empty for none.
+  std::string_view operand;
   std::string_view summary;
   std::string_view example;
   std::string_view description{};

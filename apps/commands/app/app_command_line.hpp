@@ -41,13 +41,13 @@ struct app_command_line {
   std::string name{};                ///< the application, for a verb that takes only one
   std::string default_templates{};   ///< a file name; if empty, the templates come from the registry
   bool writes_json{};
-  bool is_dry_run{};        ///< also set for `diff`
-  bool refuses_restarts{};  ///< --no-restart
-  bool restarts{};          ///< --restart
-  bool waits{};             ///< --wait
-  bool rolls{};             ///< --rolling
-  bool is_forced{};         ///< --force
-  std::string delay{};      ///< --delay; empty for the default
+  bool is_dry_run{};        ///< only show what would change; set by --dry-run, and by the verb `diff`
+  bool refuses_restarts{};  ///< --no-restart: reject a change that would stop a server
+  bool restarts{};          ///< --restart: also restart the servers whose properties have changed
+  bool waits{};             ///< --wait: wait until the affected servers are healthy
+  bool rolls{};             ///< --rolling: restart one server at a time
+  bool is_forced{};         ///< --force: cancel a running rollout, or let a rollback remove servers
+  std::string delay{};      ///< --delay: how long a server runs after it leaves discovery; empty for the default
   std::string stable_time{};
   bool allows_down_nodes{};
   std::string version{};  ///< the version to roll back to; empty for the previous version

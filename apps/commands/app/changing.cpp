@@ -107,8 +107,8 @@ void report_refusal(const planned_change& change, const error& cause, report& ou
 /// Tries the changes on a local copy of the registry's applications, and reports each change that fails.
 void check_on_copy(const config::app_command_line& line, const std::vector<planned_change>& changes,
                    catalog::state catalog_copy, const grid_connection& grid, report& out) {
-  // `apply` takes a serial number, which becomes the database key of a new application. The n applications in
-  // `catalog_copy` have the keys 1 to n, so continue from n + 1.
+  // Give each trial change a new serial number, because `apply` uses it as the database key of a new application. The n
+  // applications in `catalog_copy` have the keys 1 to n, so continue from n + 1.
   std::uint64_t last_serial = catalog_copy.applications().size();
   for (const planned_change& change : changes) {
     if (!change.before && !change.after && has_kept_servers(change.name, grid)) continue;
@@ -140,11 +140,12 @@ void check_targets(const config::app_command_line& line, const std::vector<plann
   }
 }
 
-/// Adds an error if the master cannot confirm its data. The checks may then have failed on an unacknowledged change,
-/// such as an earlier attempt at the same command.
+/// Advises a retry if the master cannot confirm that its data is current. The errors reported so far may then be caused
+/// by an unacknowledged change, such as an earlier attempt at the same command.
 void report_if_unconfirmed(const grid_connection& grid, report& out) {
   const auto answer = grid.call({"GET", "/api/v1/applications?consistent=true"});
-  if (!answer || answer->status < 500) return;  // IceGrid and older releases do not support this check
+  // Ignore a 4xx status or a failed call, because IceGrid and older releases do not support consistent reads.
+  if (!answer || answer->status < 500) return;
   json::error_code damage;
   out.add_error({errc::unavailable, "the errors above may be based on unconfirmed data, so try again: " +
                                         operate::field(json::parse(answer->body, damage), "error")});
@@ -188,7 +189,7 @@ result<void> send_change(const config::app_command_line& line, const planned_cha
   return outcome;
 }
 
-/// The process ids of the running servers that the change does not restart by itself.
+/// Returns the process id of each running server that, according to the descriptors, needs no restart for this change.
 std::map<std::string, int> remaining_pids(const descriptor::difference& servers, const grid_connection& grid) {
   std::map<std::string, int> pids;
   for (const auto* ids : {&servers.changed, &servers.untouched}) {
@@ -265,8 +266,8 @@ void check_rollouts(const config::app_command_line& line, const std::vector<plan
     const bool needs_force =
         change.after != nullptr && !line.is_forced && operate::field(*rollout, "running") == "true";
     if (!needs_force) {
-      // The listed differences are relative to the stored descriptor, but during a rollout some servers run another
-      // version.
+      // Warn that more servers may restart than this command lists. The list is computed from the stored descriptor,
+      // but during a rollout some servers run another version.
       out.warn(found + "; this change cancels the rollout, and may restart more servers than it lists");
     } else if (line.is_dry_run) {
       out.warn(found + "; until it ends, this change needs --force");

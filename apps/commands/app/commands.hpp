@@ -17,8 +17,8 @@ void describe_applications(const config::app_command_line& line, report& out);
 /// `diff` and `--dry-run` send no changes.
 void change_applications(const config::app_command_line& line, report& out);
 
-/// Maps each application's name to one member of its item in `/api/v1/applications`. Null and missing members are left
-/// out, so the result is empty with IceGrid.
+/// Maps each application's name to the value of its JSON field `member` in `/api/v1/applications`. Null and missing
+/// values are left out. The result is empty with IceGrid, which lacks that route.
 [[nodiscard]] boost::json::object member_of_applications(const grid_connection& grid, std::string_view member);
 
 void show_history(const config::app_command_line& line, report& out);
@@ -28,8 +28,8 @@ void roll_back(const config::app_command_line& line, report& out);
 /// Runs `resume` or `undo`.
 void continue_rollouts(const config::app_command_line& line, report& out);
 
-/// Makes a change that has no timeout. Meanwhile it shows the progress, and notices if the master stops answering.
-/// `list` calls the route that lists the applications.
+/// Runs `change`, a request that may wait for servers indefinitely. Meanwhile it polls the applications with `list`, in
+/// order to show the progress and to notice if the master stops answering.
 [[nodiscard]] result<void> with_progress(const std::function<result<boost::json::value>()>& list,
                                          const std::string& name, const std::function<result<void>()>& change);
 [[nodiscard]] result<void> with_progress(const grid_connection& grid, const std::string& name,

@@ -19,7 +19,7 @@ class grid_connection {
   /// Returns the names of the nodes that the registry has seen. Call `applications` first.
   [[nodiscard]] virtual result<std::vector<std::string>> seen_nodes() const = 0;
   [[nodiscard]] virtual result<IceGrid::ApplicationDescriptor> default_templates() const = 0;
-  /// Returns false if the server's state is unknown.
+  /// Whether the server is known to be inactive. An unknown state counts as false.
   [[nodiscard]] virtual bool is_inactive(const std::string& server) const = 0;
   /// Returns the server's process id, or 0 if it has no process or the id is unknown.
   [[nodiscard]] virtual int pid_of(const std::string& server) const = 0;
@@ -41,7 +41,7 @@ class grid_connection {
                                            const std::string& rollout_id) const;
 };
 
-/// The parameters for the options --delay, --stable, --allow-down and --force.
+/// Converts the options --delay, --stable, --allow-down and --force to query parameters.
 [[nodiscard]] operate::pairs rollout_parameters(const config::app_command_line& line);
 
 /// Returns a connection that uses the HTTP API. If it is for writing, the reads on which a change depends go to the

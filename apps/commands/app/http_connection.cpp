@@ -14,8 +14,8 @@ class http_connection final : public grid_connection {
       : agent_{agent}, reads_at_master_{purpose == ice::admin_client::purpose::for_writing} {}
 
   result<std::vector<IceGrid::ApplicationInfo>> applications() override {
-    // Do not ask the master: the answer can be too large for a slave to forward, and an active slave has every
-    // acknowledged change anyway.
+    // Read the descriptors from any replica, even a slave. The master's answer can be too large for a slave to forward,
+    // and an active slave has every acknowledged change anyway.
     const auto answer = operate::call_route(std::bind_front(&agent_client::call, &agent_), "GET", {"descriptors"});
     if (!answer) return fail(answer.error());
     if (const auto& peer = agent_.peer(); peer.master.empty() && !reads_at_master_) {

@@ -24,7 +24,8 @@ class ice_connection final : public grid_connection {
     using restarts = ice::admin_client::restarts;
     using running_rollout = ice::admin_client::running_rollout;
     if (const auto* removal = std::get_if<catalog::remove_application>(&change)) return session_.remove(removal->name);
-    // An old master would silently ignore these options in an Ice context, but it rejects them as route parameters.
+    // Send a change with --allow-down or --stable through the API route. An old master then rejects these options,
+    // whereas it would silently ignore them in an Ice context.
     if (line.allows_down_nodes || !line.stable_time.empty()) return send_by_route(change, line, rollout_id);
     ice::admin_client::waiting wait;
     if (line.waits) wait.emplace();

@@ -46,8 +46,8 @@ json::object file_json(const valid_file& file) {
   return {{"name", api::to_json_text(file.application->name)}, {"file", api::to_json_text(file.path)}};
 }
 
-// `stored.owned` holds the expanded entries that are in effect. It omits an entry whose name is taken, for example by
-// another application, and reports that in `problems`.
+// Returns a deployed application's metadata as JSON. The field `problems` explains the entries that are not in effect,
+// for example because another application already uses their name.
 json::object stored_json(const catalog::application& stored, json::object& versions) {
   const IceGrid::ApplicationInfo& info = *stored.info;
   return {{"name", api::to_json_text(stored.id())},

@@ -12,8 +12,8 @@ namespace {
 
 namespace json = boost::json;
 
-/// Quotes a string only if it is empty, begins or ends with a space, or contains a control character.
-/// The stored marker of `muster run` is replaced by its meaning.
+/// Formats a JSON value for display. A string is quoted only if it is empty, begins or ends with a space, or contains a
+/// control character. The description that marks an application of `muster run` is replaced by a readable note.
 std::string value_text(const json::value& value) {
   if (!value.is_string()) return serialize_json(value);
   const std::string_view text = value.get_string();
@@ -50,7 +50,8 @@ std::string change_line(const json::value& change) {
   const json::value& before = change.at("before");
   const json::value& after = change.at("after");
   if (before.is_array() && after.is_array()) {
-    // Each list has only the items that the other one lacks, so an empty list does not mean that there are no items.
+    // Describe a changed list by what it gains or loses. `before` holds only the removed items and `after` only the
+    // added ones, so both are empty if only the order has changed.
     if (before == after) return fmt::format("  ~ {}: in another order\n", path);
     if (is_empty(before)) return fmt::format("  ~ {}: adds {}\n", path, value_text(after));
     if (is_empty(after)) return fmt::format("  ~ {}: removes {}\n", path, value_text(before));

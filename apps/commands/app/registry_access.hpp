@@ -38,7 +38,7 @@ class registry_access {
  private:
   const config::app_command_line& line_;
   const ice::admin_client::purpose purpose_;
-  std::optional<registry_login> login_;  ///< never empty
+  std::optional<registry_login> login_;  ///< always has a value; it is optional only so that it can be replaced
   std::unique_ptr<grid_connection> connection_;
   bool has_read_templates_{false};
 };

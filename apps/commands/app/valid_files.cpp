@@ -17,8 +17,8 @@ std::vector<valid_file> read_valid_files(const std::vector<std::string>& paths, 
     for (const std::string& warning : loaded->warnings) out.warn(warning);
     for (const std::string& warning : expanded.warnings) out.warn(fmt::format("{}: {}", path, warning));
     if (!expanded.problems.empty()) {
-      // The nth part (a server, for example) is where the nth problem was found. `with_position_of` puts the part's
-      // `file:line:column` before the problem's message.
+      // Report each problem with the `file:line:column` of the element that has it, such as a server.
+      // `parts_with_problems` returns one element per problem, in the same order.
       for (std::size_t index = 0; const auto& part : descriptor::parts_with_problems(loaded->descriptor)) {
         out.add_error({errc::invalid_argument, loaded->sources.with_position_of(part, expanded.problems.at(index++))});
       }

@@ -56,7 +56,8 @@ result<json::value> request_rollback(const config::app_command_line& line, const
   if (line.starts_first || line.stops_first) {
     parameters.emplace_back("start-first", line.starts_first ? "true" : "false");
   }
-  // Fetch the summary first. If a new master completes the rollback, the POST below returns none.
+  // Fetch the summary of the changes before starting the rollback. If the master fails and a new one completes the
+  // rollback, the POST below returns no summary.
   auto change = grid.call_route("GET", {"applications", line.name, "rollback"}, parameters);
   if (!change || line.is_dry_run) return change;
   change->as_object().erase("changes");

@@ -52,7 +52,9 @@ result<void> with_progress(const grid_connection& grid, const std::string& name,
 result<void> with_progress(const std::function<result<boost::json::value>()>& list, const std::string& name,
                            const std::function<result<void>()>& change) {
   auto listed = list();
-  if (!listed) return fail(listed.error());  // a registry too old for this route would make the change without waiting
+  // Stop if the applications cannot be listed. A registry that is too old for that would not wait for the servers
+  // either.
+  if (!listed) return fail(listed.error());
   auto pending = std::async(std::launch::async, change);
   std::string last_reason;
   while (pending.wait_for(std::chrono::milliseconds{250}) != std::future_status::ready) {
@@ -74,8 +76,9 @@ result<void> with_progress(const std::function<result<boost::json::value>()>& li
                 "the master does not answer any more, so the outcome of the change is unknown; see `muster status`");
   }
   auto message = outcome.error().message;
-  std::ranges::replace(message, '\n', ' ');                     // the master reports each failed server on its own line
-  return fail(outcome.error().code, "{}", printable(message));  // the message may quote a server's output
+  std::ranges::replace(message, '\n', ' ');  // join the master's lines, one per failed server
+  // Escape control characters, because the message may quote a server's output.
+  return fail(outcome.error().code, "{}", printable(message));
 }
 
 boost::json::object member_of_applications(const grid_connection& grid, std::string_view member) {

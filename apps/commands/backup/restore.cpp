@@ -48,7 +48,7 @@ result<catalog::state> read_current_state(const operate::api_client& master) {
   return read.and_then([&] { return rows.finish(); });
 }
 
-/// Returns the servers that a step adds, or whose descriptor it changes.
+/// Returns the servers that a step of the restore adds, or whose descriptor it changes.
 std::vector<descriptor::server_entry> servers_deployed_by(const restore_step& step, const catalog::state& current) {
   const auto* first = step.changes.empty() ? nullptr : &step.changes.front();
   const auto* added = std::get_if<catalog::add_application>(first);
@@ -68,8 +68,8 @@ std::vector<std::string> deployments_of(const restore_step& step, const catalog:
   return out;
 }
 
-/// Fails if the step cannot be a rolling update, and would therefore stop running servers all at once. Only a rolling
-/// update protects the last instance of a service.
+/// Fails if this step of the restore cannot be a rolling update, and would therefore stop running servers all at once.
+/// Only a rolling update protects the last instance of a service.
 result<void> check_rolls_running_servers(const restore_step& step, const catalog::state& current,
                                          const operate::api_client& master) {
   const auto* sync = step.changes.empty() ? nullptr : std::get_if<catalog::sync_application>(&step.changes.front());
@@ -91,8 +91,8 @@ result<void> check_rolls_running_servers(const restore_step& step, const catalog
   return {};
 }
 
-/// Fails if the steps need `--force` or `--allow-down` and the option is missing. Moving a server to a dead node needs
-/// `--allow-down`, because the server would stop on its present node and start nowhere.
+/// Fails if the restore would remove entries without `--force`, or could cause an outage without `--allow-down`. Moving
+/// a server to a dead node needs `--allow-down`, because the server would stop on its present node and start nowhere.
 result<void> check_consent(std::span<const restore_step> steps, const catalog::state& current,
                            const operate::command_line& line, const operate::api_client& master) {
   if (!option_of(line, "force") && std::ranges::any_of(steps, &restore_step::removes)) {
@@ -118,7 +118,8 @@ result<void> check_consent(std::span<const restore_step> steps, const catalog::s
 }
 
 void print_steps(std::span<const restore_step> steps, const catalog::state& current) {
-  constexpr std::size_t lines_max = 20;  // per combination of verb and kind; applications are always listed
+  // The most entries to print for each action and kind of entry. Applications are always listed in full.
+  constexpr std::size_t lines_max = 20;
   std::map<std::pair<std::string_view, std::string_view>, std::size_t> counts;
   for (const auto& step : steps) {
     const char* verb = step_verbs.at(static_cast<std::size_t>(step.verb));
@@ -161,7 +162,7 @@ result<std::vector<std::string>> failures_of_servers(const catalog::state& saved
     const auto kind = field(problem, "kind");
     if (!kind.starts_with("server_") && kind != "installation_failed") continue;
     const auto server = master.call("GET", {"servers", field(problem, "subject")}, {{"at", "master"}});
-    if (!server) continue;  // the subject is a node, or has just been removed
+    if (!server) continue;  // the problem is about a node, or about a server that was just removed
     const auto name = field(*server, "application");
     if (saved.find_application(name) == nullptr || option_of(line, "app").value_or(name) != name) continue;
     // A problem stays listed for a few seconds after the server recovers, so check the server itself. As in a rollout,

@@ -60,10 +60,10 @@ bool rolls_servers(const restore_step& step, const catalog::application* before)
 result<boost::json::value> send_application(const restore_step& step, const catalog::application* before,
                                             const operate::api_client& master, bool allows_down) {
   operate::pairs parameters;
-  // An update that restarts no server has no instance to protect, so it must not wait for nodes that are down.
+  // Also allow nodes to be down if the update restarts no server, because it then cannot cause an outage.
   if (allows_down || (before != nullptr && !rolls_servers(step, before))) parameters.emplace_back("allow-down", "true");
-  // A new application has no rollout, but nodes may still run its servers from before the registry lost it. `rolling`
-  // makes the master protect those servers.
+  // Set `rolling` for a new application too, so that the master protects any of its servers that are running. Nodes may
+  // still run them if the registry has lost the application.
   if (before == nullptr) parameters.emplace_back("rolling", "true");
   auto change = step.changes.front();
   if (!operate::all_run(master.call("GET", {"replicas"}, {{"at", "master"}}), catalog::release_with::strategies)) {

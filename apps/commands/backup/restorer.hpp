@@ -8,9 +8,9 @@
 
 namespace muster::apps::backup {
 
-/// Sends the steps to the master as ordinary changes, and returns the failures. `planned_from` is the state with which
-/// the plan begins. An application that fails does not keep the others from being restored, but nothing is removed
-/// after it.
+/// Sends the steps of a restore to the master as ordinary changes, and returns the failures. `planned_from` is the
+/// grid's state when the steps were planned. If one application fails, the others are still restored, but all later
+/// removals are skipped.
 [[nodiscard]] std::vector<error> carry_out(std::span<const transfer::restore_step> steps,
                                            const catalog::state& planned_from, const operate::api_client& master,
                                            bool allows_down);

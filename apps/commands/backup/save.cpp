@@ -27,8 +27,8 @@ result<int> save(const operate::command_line& line, const operate::api_client& r
                                    bytes_from_base64(field(*about, "revocations")),
                                    about->at("bytes_max").to_number<std::uint64_t>()};
   const auto size = os::write_backup(line.name, heading, std::bind_front(&download::read, &data));
-  // Do not report a stale backup as saved to a replica before 0.7.0, which would count it in its last-backup metric.
-  // Such a replica sends no field `isolated`.
+  // Tell the replica whether the backup was saved. Report a stale backup as not saved to a replica before 0.7.0 (which
+  // sends no field `isolated`), because it would count that backup in its last-backup metric.
   const auto isolated = field(*about, "isolated");
   data.end(/*is_saved=*/size && (of_master || !isolated.empty()));
   if (!size) return fail(size.error());

@@ -12,7 +12,7 @@
 namespace muster::config {
 namespace {
 
-/// Maps the name of a value in the help to the kind of completion for it.
+/// Maps a placeholder in the help text, such as APP, to the kind of names that completion offers for it.
 constexpr auto kinds_of_values = std::to_array<std::pair<std::string_view, completion_kind>>({
     {"APP", completion_kind::application},
     {"DATABASE", completion_kind::folder},
@@ -37,7 +37,7 @@ constexpr auto words_of_values = std::to_array<std::pair<std::string_view, std::
 });
 
 void offer_values(const CLI::Option& option, complete_word& plan) {
-  // A value may have several parts, as in "[SERVER...] SIGNAL".
+  // Split the option's placeholder into words, because it may have several, as in "[SERVER...] SIGNAL".
   auto text = value_name_of(option);
   std::ranges::replace_if(
       text, [](char c) { return c < 'A' || c > 'Z'; }, ' ');
@@ -148,7 +148,7 @@ complete_word plan_completion(const verb_parser& muster, const std::string& head
   const auto words = shell_words(head + word);
   complete_word plan{.typed = words.back(), .kept_bytes = shell_words(head).back().size()};
   if (words.size() < 2) return plan;
-  // The first word is the program.
+  // Skip the first word, which is the program's name, and the last one, which is being completed.
   auto rest = std::span{words}.subspan(1, words.size() - 2);
   const auto& verb = muster.descend(rest);
   if (&verb == muster.find_verb("help")) {

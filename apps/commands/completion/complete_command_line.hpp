@@ -21,7 +21,8 @@ struct complete_word {
   std::vector<completion_kind> kinds{};  ///< the kinds of candidates to look up at run time
   std::string typed{};                   ///< the unfinished argument, without quotes
   std::string lead{};                    ///< the part of `typed` before the candidate, such as "--on=a,"
-  std::size_t kept_bytes{};              ///< how much of `typed` is in HEAD; bash begins a new WORD after `=` and `:`
+  /// How many leading bytes of `typed` the shell does not replace. Bash replaces only the part after `=` or `:`.
+  std::size_t kept_bytes{};
   std::vector<std::pair<std::string, std::string>> properties{};  ///< the connection properties on the command line
 };
 
@@ -32,7 +33,8 @@ struct complete_word {
 [[nodiscard]] complete_word plan_completion(const verb_parser& muster, const std::string& head,
                                             const std::string& word);
 
-/// Returns the sorted completions for WORD: the entries of `plan.words` and `names` that begin with what was typed.
+/// Returns the sorted completions for the word at the cursor: the entries of `plan.words` and `names` that begin with
+/// what was typed.
 [[nodiscard]] std::vector<std::string> replacements(const complete_word& plan, std::vector<std::string> names);
 
 }  // namespace muster::config

@@ -50,7 +50,8 @@ class live_names {
   }
 
   void add_name(std::string name) {
-    // A control character could start an escape sequence in the terminal, or split the name over two lines.
+    // Skip a name with a control character, which could start a terminal escape sequence or split the name over two
+    // lines.
     if (printable(name) == name) names_.push_back(std::move(name));
   }
 

@@ -38,7 +38,7 @@ struct import_database {
   bool skips_invalid{};
   std::vector<std::pair<std::string, std::string>> properties;
   bool writes_json{};
-  std::vector<std::string> stock_files{};  ///< --icegrid-config
+  std::vector<std::string> stock_files{};  ///< --icegrid-config: the configuration files of IceGrid's replicas
 };
 struct show_database {
   std::string database;
@@ -55,14 +55,14 @@ struct show_diverged_tail {
   std::vector<std::uint64_t> only;  ///< --only: use only the changes with these numbers; empty for all
   std::vector<std::pair<std::string, std::string>> properties;
   bool writes_json{};
-  bool should_discard{};  ///< --discard
-  bool is_forced{};       ///< --force
+  bool should_discard{};  ///< --discard: give up the changes that have not been applied
+  bool is_forced{};       ///< --force: apply a descriptor even if it removes servers and their data
 };
 
 using db_command = std::variant<show_text, backup_database, restore_database, export_database, import_database,
                                 show_database, check_database, show_diverged_tail>;
 
-/// Parses the arguments after `db`. Wrong usage fails with `invalid_argument` and one sentence.
+/// Parses the arguments after `db`. Wrong usage fails with `invalid_argument` and a one-sentence message.
 [[nodiscard]] result<db_command> parse_db(std::span<const std::string> arguments);
 
 /// Declares `muster db` and its verbs. Parsing a verb sets `parsed`.

@@ -47,7 +47,8 @@ std::string only_port_of(const Ice::ObjectPrx& proxy) {
   return ports.size() == 1 ? std::to_string(*ports.begin()) : "";
 }
 
-/// Returns the ports on which IceGrid's server and session manager adapters listen, for `ice::find_obstacles`.
+/// Returns the ports on which IceGrid's server and session manager adapters listen, so that they can be checked for
+/// obstacles to the migration.
 config::property_map stock_ports_of(const ice::admin_client& client) {
   constexpr std::chrono::seconds timeout{10};
   const auto locator = Ice::uncheckedCast<Ice::LocatorPrx>(
@@ -86,8 +87,8 @@ result<void> look_for_obstacles(const ice::admin_client& client, configurations&
   return fail(ice::to_error(std::current_exception()));
 }
 
-/// Finds the servers on the master's collocated node that will need a repair. The migration restarts that node at a
-/// moment when no locator answers.
+/// Finds the servers on the master's collocated node that the migration may enable or disable by accident. That can
+/// happen because the migration restarts this node at a moment when no locator answers.
 ice::server_repairs repairs_for(const std::string& node, const catalog::state& deployed,
                                 const ice::server_states& servers) {
   const auto find_there = [&](const std::string& id) {

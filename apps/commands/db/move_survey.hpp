@@ -22,7 +22,7 @@ struct move_survey {
                                                 const transfer::proxy_text_codec& proxies,
                                                 const std::vector<std::string>& configuration_files);
   [[nodiscard]] result<void> save(const std::filesystem::path& database) const;
-  /// Removes what an earlier import has saved.
+  /// Deletes the notes and the list of server repairs that an earlier import has saved beside the database.
   static void remove(const std::filesystem::path& database);
 };
 

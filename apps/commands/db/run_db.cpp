@@ -71,7 +71,7 @@ std::string statistics_text(const os::database_report& report) {
   return out;
 }
 
-/// A field is null if the database has no value for it yet.
+/// Returns the database's statistics as JSON. A field is null if the database has no value for it yet.
 boost::json::object statistics_json(const os::database_report& report) {
   boost::json::object out{{"format", report.format},         {"commits", report.commits},
                           {"file_bytes", report.file_bytes}, {"map_bytes", report.map_bytes},

@@ -31,7 +31,7 @@ int fail_diverged(const error& cause) {
   return 1;
 }
 
-/// Reapplies the changes, through the agent if possible and otherwise with `ice::reapply`. Returns how many succeeded.
+/// Reapplies the changes, through the agent if possible and otherwise over Ice. Returns how many succeeded.
 result<std::size_t> apply_again(const grid_address& grid, std::span<const catalog::change> changes,
                                 const std::function<void(std::size_t, const result<std::string>&)>& report) {
   const auto* agent = grid.agent_for_changes();
@@ -48,7 +48,7 @@ result<std::size_t> apply_again(const grid_address& grid, std::span<const catalo
   return applied_count;
 }
 
-/// The output of `muster db diverged`. Its text appears line by line, and its JSON at the end.
+/// Prints the output of `muster db diverged`: text immediately, or with `--json` one object at the end.
 class diverged_report {
  public:
   explicit diverged_report(bool writes_json) : writes_json_{writes_json} {}
@@ -112,7 +112,8 @@ class erasure_check {
   [[nodiscard]] result<void> admit(const catalog::change& change) {
     auto next = rehearsed_;
     std::vector<catalog::row> unused_rows;
-    if (!catalog::apply(next, change, ++last_serial_, unused_rows)) return {};  // let the master decide
+    // Let a change that fails on the local copy pass, so that the master accepts or rejects it.
+    if (!catalog::apply(next, change, ++last_serial_, unused_rows)) return {};
     if (const auto erased = replaces_descriptor(change) ? find_erased(next) : names{}; !erased.empty()) {
       return fail(errc::conflict,
                   "this change would remove '{}' with its data; merge the change into the current descriptor and "
@@ -142,7 +143,8 @@ class erasure_check {
   std::uint64_t last_serial_{deployed_.applications().size()};
 };
 
-/// Fetches the master's applications for `erasure_check`. Returns an empty catalog if that check is not needed.
+/// Fetches the master's applications, to check that no reapplied change deletes a server's data. Returns an empty
+/// catalog if that check is not needed.
 result<catalog::state> applications_to_protect(const config::show_diverged_tail& command,
                                                std::span<const catalog::change> changes) {
   if (command.is_forced || std::ranges::none_of(changes, replaces_descriptor)) return catalog::state{};

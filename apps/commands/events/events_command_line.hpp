@@ -27,7 +27,7 @@ struct events_command_line {
   std::vector<std::pair<std::string, std::string>> properties{};
 };
 
-/// Parses the arguments after `events`. Fails with `invalid_argument` and one sentence about the first invalid
+/// Parses the arguments after `events`. Fails with `invalid_argument` and a message that describes the first invalid
 /// argument.
 [[nodiscard]] result<events_command_line> parse_events_command_line(std::span<const std::string> arguments);
 

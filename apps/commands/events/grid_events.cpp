@@ -26,7 +26,7 @@ result<void> grid_events::include_all_replicas() {
   if (!status) return fail(status.error());
   const auto& replicas = status->at("replicas").as_array();
   const auto answering = field(*status, "replica");
-  // The list begins with the master.
+  // Start with the master's log if requests can be forwarded there. The master is the first entry of `replicas`.
   const auto first = registry_.can_pass_to_master() ? field(replicas.front(), "name") : answering;
   const bool can_name_replicas = std::ranges::all_of(replicas, [&](const auto& replica) {
     const auto name = field(replica, "name");

@@ -41,7 +41,7 @@ class grid_events {
     std::string cursor{};
     std::deque<boost::json::value> unread{};
     bool is_at_end{false};
-    std::optional<instant> retry_at{};  ///< set after a failure
+    std::optional<instant> retry_at{};  ///< when to read this log again after a failure
   };
 
   struct sighting {
@@ -51,7 +51,8 @@ class grid_events {
 
   /// The log with the earliest unread event; null at the end of all logs.
   [[nodiscard]] result<replica_log*> find_earliest();
-  /// Whether this event was just shown from another log. Every replica records the events of machines and servers.
+  /// Whether the same event was just shown from another replica's log. Duplicates occur because every replica records
+  /// the events of machines and servers.
   [[nodiscard]] bool is_duplicate(const boost::json::value& record, const replica_log& log);
   [[nodiscard]] result<void> fetch(replica_log& log);
   void warn_of_unread(const std::string& replica, const std::string& cause) const;

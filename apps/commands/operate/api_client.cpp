@@ -10,8 +10,9 @@ namespace muster::apps::operate {
 
 namespace {
 
-/// Whether the command can use the agent instead of Ice. An agent cannot send a request to a named replica, except for
-/// a promotion: that is forwarded to the master, and since 0.7.0 also to a slave that has no master.
+/// Whether the command can use the agent instead of Ice. Ice is needed if the user names a replica other than the
+/// agent's. A promotion is the exception: it is forwarded to the master, and since 0.7.0 also to a slave that has no
+/// master.
 bool is_answered_at_agent(const grid_address& grid, ice::admin_client::purpose use) {
   if (!grid.agent) return false;
   const auto replica = config::value_of(grid.properties, "IceGridAdmin.Replica");

@@ -29,7 +29,8 @@ class api_client {
                                          const pairs& parameters = {}, std::string body = {}) const;
   /// Reads one item like `call`, but returns null if the replica answers with the code `not_found`.
   [[nodiscard]] result<json::value> find(std::initializer_list<std::string_view> path) const;
-  /// Whether `at=master` works: the calls go to an agent, the user has named no replica, and the master supports it.
+  /// Whether a request can be forwarded to the master with `at=master`. This requires that the calls go to an agent,
+  /// that the user has named no replica, and that the master supports the parameter.
   [[nodiscard]] bool can_pass_to_master() const { return can_pass_to_master_; }
   /// Whether the user has chosen the replica that answers.
   [[nodiscard]] bool names_replica() const { return names_replica_; }
@@ -46,7 +47,8 @@ class api_client {
 
 using route_caller = std::function<result<api::response>(const api::request&)>;
 
-/// Like `api_client::call`, but sends the request with `call`.
+/// Builds a request for a route of `/api/v1/`, sends it with the function `call`, and parses the answer. The errors are
+/// those of `api_client::call`.
 [[nodiscard]] result<json::value> call_route(const route_caller& call, const std::string& method,
                                              std::initializer_list<std::string_view> path, const pairs& parameters = {},
                                              std::string content = {});

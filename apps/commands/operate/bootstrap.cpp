@@ -1,4 +1,4 @@
-// `muster bootstrap`.
+// `muster bootstrap`, which creates a new, empty grid.
 
 #include <algorithm>
 #include <chrono>

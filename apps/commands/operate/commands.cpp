@@ -89,8 +89,8 @@ std::string application_given_as_id(const command_line& line, const api_client& 
   return registry.call("GET", {"servers"}, {{"app", name}}) ? name : "";
 }
 
-/// Handles a rejected selection whose id may be an application's name. `logs` then shows that application's logs. Other
-/// verbs only suggest `--app`, because a change must not rely on a guess.
+/// Recovers from a failed server lookup if the given id is really an application's name. The verb `logs` then shows
+/// that application's logs. Other verbs only suggest `--app`, because a change must not rely on a guess.
 result<int> try_application(command_line line, const api_client& registry, const error& refusal) {
   line.name = refusal.code == errc::conflict ? application_given_as_id(line, registry) : "";
   if (line.name.empty()) return fail(refusal);
@@ -131,7 +131,8 @@ result<int> command_node(const command_line& line, const api_client& registry) {
   const auto describe = [&] {
     auto node = registry.call("GET", {"nodes", line.name});
     if (describes || !node || field(*node, "state") != "up") return node;
-    // Ask the master too: it has begun the drain, but the replica that answered may not know that yet.
+    // The node still appears as `up`, so ask the master. The replica that answered may not know yet that the drain has
+    // begun.
     const auto at_master = registry.call("GET", {"nodes", line.name}, {{"at", "master"}});
     return at_master ? at_master : node;
   };

@@ -24,7 +24,8 @@ result<int> leave_grid(const command_line& line) {
     if (const auto forgotten = node.and_then(&os::node_directory::forget_grid); !forgotten) {
       return fail(forgotten.error());
     }
-    node->revocations_file().remove();  // another grid may have machines of the same names
+    // Delete the old grid's revocations, because the next grid may have machines with the same names.
+    node->revocations_file().remove();
     print_result(
         line.writes_json, {{"folder", api::to_json_text(line.name)}, {"outcome", "left"}},
         printable(line.name) + ": belongs to no grid, and joins the one that its locator names when it starts\n");

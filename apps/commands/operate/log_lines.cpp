@@ -33,7 +33,8 @@ bool log_lines::take_lead(std::string_view& rest) {
   if (!lead) return next.size() >= node_protocol::journal_lead_bytes || next.find('\n') != next.npos;
   current_ = lead->stream;
   auto& line = lines_[current_];
-  if (!lead->continues_line && !line.text.empty()) end(line);  // the line's writer has exited
+  // Finish the stream's previous line if this entry does not continue it, which means that its writer has exited.
+  if (!lead->continues_line && !line.text.empty()) end(line);
   if (line.text.empty()) line = {current_, std::string{lead->time}, "", /*lacks_beginning=*/lead->continues_line};
   is_at_line_start_ = false;
   rest = next.substr(node_protocol::journal_lead_bytes);

@@ -9,8 +9,9 @@
 namespace muster::apps::operate {
 
 struct log_line {
-  std::string file{};  ///< the log file's name, or `stdout` or `stderr` for a line from a journal
-  std::string time{};  ///< the timestamp; only lines from a journal have one
+  /// The log file's name. It is `stdout` or `stderr` if the line comes from a journal, the file that combines both.
+  std::string file{};
+  std::string time{};  ///< the timestamp; empty unless the line comes from a journal (see `log_lines`)
   std::string text{};
   bool lacks_beginning{false};
   std::size_t shown_bytes{0};  ///< how much of `text` has already been printed
@@ -20,7 +21,7 @@ struct log_line {
 /// timestamps; there, this class also rejoins a line that the other stream has interrupted.
 class log_lines {
  public:
-  /// Receives each line. An unfinished line is passed again later, as the same object.
+  /// A callback that receives each log line. If a line is unfinished, the same `log_line` object is passed again later.
   using receiver = std::function<void(log_line& line, bool has_ended)>;
 
   log_lines(std::string file, receiver take);
@@ -31,13 +32,14 @@ class log_lines {
   void flush(bool ends_them);
 
  private:
-  /// Consumes a journal entry's prefix, if there is one. Returns false if it needs more text to decide.
+  /// Consumes the prefix with a journal entry's time and stream, if there is one. Returns false if it needs more text
+  /// to decide.
   [[nodiscard]] bool take_lead(std::string_view& rest);
   void end(log_line& line);
 
   const bool is_journal_;
   const receiver take_;
-  std::map<std::string, log_line> lines_;  ///< by `log_line::file`
+  std::map<std::string, log_line> lines_;  ///< the current line of each file or stream, by its name
   std::string current_;
   std::string unread_;
   bool is_at_line_start_{true};

@@ -11,14 +11,16 @@ namespace muster::apps::operate {
 /// A server whose output is read.
 struct log_source {
   std::string server;
-  std::string node{};  ///< set only if the server is no longer deployed
+  std::string node{};  ///< the node that has the output; set only if the server is no longer deployed
 
   [[nodiscard]] result<json::value> read(const api_client& registry, pairs parameters) const;
-  /// Returns an id that is equal for two names of the same file, or an empty string if the file cannot be read.
+  /// Returns a unique id of the server's log file, so that the caller can detect that two names refer to the same file.
+  /// Returns an empty string if the file cannot be read.
   [[nodiscard]] std::string identify(const api_client& registry, std::string_view file) const;
 };
 
-/// Finds the servers that a failed update has added and removed again. Their nodes keep their output.
+/// Finds the servers that a failed update has added and removed again, so that their logs can be shown. The logs are
+/// still on the nodes.
 class failed_servers {
  public:
   explicit failed_servers(const api_client& registry) : registry_{registry} {}

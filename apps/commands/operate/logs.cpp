@@ -32,7 +32,8 @@ class log_follower {
       parameters.insert(parameters.end(), {{"file", file_}, {"cursor", cursor_}});
       const auto chunk = source.read(registry, std::move(parameters));
       if (!chunk && chunk.error().code != errc::conflict) return fail(chunk.error());
-      // With --follow, brief failures are normal: a copy may have no files yet, or may just have been removed.
+      // Count consecutive failures, and with --follow report only a lasting one. Brief failures are normal: a server
+      // may have no files yet, or may just have been removed.
       failures_ = chunk ? 0 : failures_ + 1;
       if (failures_ == (line_.follows ? quiet_failures_max : 1)) {
         print_error(line_.program, error{chunk.error().code, printable(server_ + ": " + chunk.error().message)});
@@ -52,8 +53,8 @@ class log_follower {
     return {};
   }
   [[nodiscard]] bool has_failed() const noexcept { return failures_ != 0; }
-  /// Whether this file may still be replaced by the server's journal, which combines stdout and stderr. That is
-  /// possible until the file has shown some text.
+  /// Whether the command may still switch from this file to the server's journal, the file that combines stdout and
+  /// stderr. It may do so until some text of this file has been printed.
   [[nodiscard]] bool is_provisional() const { return !has_text_ && file_ != node_protocol::journal_log; }
   [[nodiscard]] const std::string& server() const noexcept { return server_; }
 
@@ -123,8 +124,8 @@ result<int> print_logs(const command_line& line, const api_client& registry,
     for (const auto& source : sources) follow_server(line, registry, source, printer, followers);
     if (sources.size() > 1) printer.name_servers();
     for (auto& follower : followers) {
-      // Skip a removed server, but keep its follower and read position, because the next start-first update reuses its
-      // id.
+      // Skip a removed server, but keep its follower and read position, because the next `--start-first` update reuses
+      // the server's id.
       if (source_of(follower) == sources.end()) continue;
       if (const auto outcome = follower.catch_up(registry, *source_of(follower)); !outcome) {
         return fail(outcome.error());

@@ -29,7 +29,7 @@ constexpr auto operate_nouns = std::to_array<operate_noun>({
 
 struct operate_row {
   std::string_view noun;
-  std::string_view verb;  ///< empty if the noun is the whole command
+  std::string_view verb;  ///< empty for a command without verbs, such as `muster status`
   std::string_view summary;
   std::string_view example;
   std::string_view description{};
@@ -116,13 +116,13 @@ CLI::Option* add_parameter(CLI::App& parser, operate_command_line::pairs& to, co
   return parser.add_option_function<std::string>(option, set, description)->type_name(type_name);
 }
 
-/// Like `add_parameter`, for an option that may be repeated.
+/// Adds a repeatable option. Each of its values is sent as a query parameter with the option's name.
 void add_parameters(CLI::App& parser, operate_command_line::pairs& to, const std::string& option, const char* type_name,
                     const char* description) {
   add_parameter(parser, to, option, type_name, description)->trigger_on_parse();
 }
 
-/// Like `add_parameter`, for a flag.
+/// Adds a flag that is sent as the query parameter of the same name.
 void add_switch(CLI::App& parser, operate_command_line::pairs& to, const std::string& option, const char* description) {
   parser.add_flag_callback(
       option, [&to, key = option.substr(2)] { to.emplace_back(key, "true"); }, description);
@@ -329,7 +329,7 @@ bool is_operate_command(std::string_view noun) {
 }
 
 bool is_token_verb(std::span<const std::string> arguments) {
-  // `muster token NAME --file FILE` makes a token for a file, whatever the name is.
+  // With `--file`, the word after `token` is always a token's name, even if it looks like a verb.
   if (arguments.size() < 2 || arguments.front() != "token" ||
       std::ranges::any_of(arguments, [](const auto& word) { return word.starts_with("--file"); })) {
     return false;

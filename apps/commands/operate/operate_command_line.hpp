@@ -18,15 +18,15 @@ struct operate_command_line {
 
   std::string help{};  ///< if not empty, only this text is printed
   std::string noun{};
-  std::string verb{};     ///< empty for `status`
+  std::string verb{};     ///< the subcommand, such as `list`; empty for `muster status`
   std::string program{};  ///< the full command, for use in messages
   std::string name{};     ///< the operand: a node, a replica, a service, an instance or a directory
-  pairs selection{};      ///< the parameters of the route that lists the items
-  pairs parameters{};     ///< the parameters of the verb's route
+  pairs selection{};      ///< the query parameters that select the items, such as `app` or `node`
+  pairs parameters{};     ///< the query parameters of the request that carries out the verb
   pairs properties{};
   bool writes_json{};
-  bool writes_names{};  ///< --quiet
-  bool follows{};       ///< --follow, --watch
+  bool writes_names{};  ///< --quiet: print only names
+  bool follows{};       ///< --follow or --watch: keep running, and print updates
   bool shows_times{};
 };
 

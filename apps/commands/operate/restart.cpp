@@ -110,8 +110,9 @@ bool takes_allow_down(const api_client& registry) {
   });
 }
 
-/// Drives the restart without a master. Nothing is stored, and one request checks, withdraws, restarts and verifies a
-/// server. That request is sent for `action::restart`, so the state machine's other steps need no work.
+/// Runs a rolling restart from this command, when no master can drive it. The progress is not stored. For each server,
+/// a single request to the replica checks, withdraws, restarts and verifies it, so the state machine's other actions
+/// need no work here.
 result<void> restart_by_command(const command_line& line, const api_client& registry, rollout::record planned,
                                 restart_view& grid, restart_report& report) {
   auto parameters = line.parameters;

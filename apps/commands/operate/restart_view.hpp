@@ -8,12 +8,12 @@
 
 namespace muster::apps::operate {
 
-/// The `grid_view` for a restart that the command plans or drives, built from a replica's latest answers. It omits
-/// process ids on purpose. The state machine then retries an unfinished step with a new restart request, which also
-/// runs the health check.
+/// The grid's state as the rollout state machine sees it when this command plans or drives a restart. It is built from
+/// a replica's latest answers. It omits process ids, so that the state machine retries an unfinished step with a new
+/// restart request, which also runs the health check.
 class restart_view final : public rollout::grid_view {
  public:
-  /// `servers` is an answer of `/api/v1/servers`.
+  /// Refreshes the states of the servers and nodes. `servers` is an answer of `/api/v1/servers`.
   void update(const api_client& registry, const json::array& servers);
   /// Returns the node's state as `muster nodes list` shows it, or `failing` if its disk is failing.
   [[nodiscard]] std::string state_of(const std::string& node) const { return field(nodes_, node); }

@@ -1,4 +1,4 @@
-// `muster nodes revoke`.
+// `muster nodes revoke`, which revokes a machine's certificates.
 
 #include <map>
 

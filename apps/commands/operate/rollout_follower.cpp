@@ -116,7 +116,8 @@ result<void> rollout_follower::follow(const error& refusal) {
     }
     if (found && field(record_, "running") == "true") {
       deadline = os::now() + successor_patience;
-      // Print the reason as a warning too, because the progress line appears only on a terminal and not in a CI log.
+      // Print why the rollout is waiting as a warning too, because the progress line appears only on a terminal and not
+      // in a CI log.
       if (const auto reason = field(record_, "waiting");
           std::exchange(wait_reason, reason) != reason && !reason.empty()) {
         show_progress({});

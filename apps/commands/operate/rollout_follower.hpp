@@ -10,13 +10,14 @@
 
 namespace muster::apps::operate {
 
-/// Whether this is a list of replicas that all run `release` or a later one.
+/// Whether the list of replicas was fetched successfully, and all of them run `release` or a later one.
 [[nodiscard]] bool all_run(const result<json::value>& replicas, catalog::release release);
-/// Makes an id for the parameter `rollout`. `replicas` is the master's list of replicas. Returns an empty string if
-/// there is no master, or if a replica is too old to continue another master's rollout.
+/// Generates the id with which a command can follow its rollout after a failover. `replicas` is the master's list of
+/// replicas. Returns an empty string if there is no master, or if a replica is too old to continue another master's
+/// rollout.
 [[nodiscard]] std::string new_rollout_id(const result<json::value>& replicas);
 
-/// What a running update deploys.
+/// The descriptor that a rolling update in progress deploys, and the update's timing.
 struct rollout_target {
   std::string id;
   json::value descriptor;
@@ -27,7 +28,8 @@ struct rollout_target {
     return delay == strategy.delay && stable_time == strategy.stable_time;
   }
 };
-/// Reads an answer of `/api/v1/applications/NAME`. Returns nothing if no update runs, or if the replica is too old.
+/// Extracts the rolling update in progress from an answer of `/api/v1/applications/NAME`. Returns nothing if no update
+/// runs, or if the replica is too old.
 [[nodiscard]] std::optional<rollout_target> rollout_target_of(const json::value& application);
 
 /// Waits for the end of a rollout, at whichever master drives it.
@@ -44,12 +46,12 @@ class rollout_follower {
   rollout_follower(pairs properties, subject rollout)
       : properties_{std::move(properties)}, subject_{std::move(rollout)} {}
 
-  /// Calls `request`, which asks the master for the rollout and waits. If that fails while the rollout goes on, it
-  /// connects again, and returns the rollout's own outcome.
+  /// Calls `request`, which asks the master to run the rollout and waits for it. If the request fails while the rollout
+  /// continues, this function reconnects, and returns the rollout's outcome.
   [[nodiscard]] result<void> await(const std::function<result<void>()>& request);
-  /// Like `await`, but if an earlier attempt has already begun the same change, it follows that rollout instead.
-  /// `find_same` returns that rollout's id, or an empty string. It is called before the request, and again after a
-  /// rejection, because two attempts may race.
+  /// Starts a rollout and waits for it, like `await`. If an earlier attempt has already begun the same change, it
+  /// follows that rollout instead. `find_same` returns that rollout's id, or an empty string. It is called before the
+  /// request, and again after a rejection, because two attempts may race.
   [[nodiscard]] result<void> await_or_join(const std::function<result<void>()>& request,
                                            const std::function<std::string()>& find_same);
 

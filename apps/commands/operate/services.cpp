@@ -13,7 +13,7 @@
 namespace muster::apps::operate {
 namespace {
 
-/// All services, or the instances of one. A service that does not exist yet has none.
+/// Fetches all services, or the instances of the named service. The list is empty if that service does not exist yet.
 result<json::array> watched_items(const command_line& line, const api_client& registry) {
   const auto answer = line.name.empty() ? registry.call("GET", {"services"}) : registry.find({"services", line.name});
   if (!answer) return fail(answer.error());

@@ -23,7 +23,7 @@ struct ping_replica {
 
 using ping_command = std::variant<show_text, ping_replica>;
 
-/// Parses the arguments after `ping`. Wrong usage fails with `invalid_argument` and one sentence.
+/// Parses the arguments after `ping`. Wrong usage fails with `invalid_argument` and a one-sentence message.
 [[nodiscard]] result<ping_command> parse_ping(std::span<const std::string> arguments);
 
 /// Declares `muster ping`. Parsing the command sets `parsed`.

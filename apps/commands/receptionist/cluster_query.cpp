@@ -49,7 +49,7 @@ class cluster_query {
   }
 
   [[nodiscard]] result<std::string> members() const {
-    // Wait for a dummy listing. A guest receives the members before any listing, so they are known afterwards.
+    // Request a dummy listing in order to wait for the member list, which a guest always receives before any listing.
     if (const auto found = listing_of(any_key{}); !found) return fail(found.error());
     const auto snapshot = guest_.cluster()->members();
     std::string text;
@@ -106,7 +106,8 @@ result<std::string> query_cluster(const config::receptionist_command_line& line,
   if (timeout && *timeout > std::chrono::hours{24}) {
     return fail(errc::invalid_argument, "--timeout is '{}'; the limit is 24h", line.timeout);
   }
-  properties.erase("cluster.http");  // the configuration may belong to a local member, which already uses this port
+  // Do not open the HTTP port. The configuration may belong to a member on this machine, which already uses the port.
+  properties.erase("cluster.http");
   auto pool = os::actor_pool::make({.threads = 1});
   if (!pool) return fail(std::move(pool).error());
   const cluster_query query{*std::move(pool), std::move(properties), log, timeout, line.writes_json};

@@ -20,7 +20,7 @@ constexpr std::chrono::seconds leave_timeout{10};
 /// How long the console waits at exit for the receptionist to answer earlier commands.
 constexpr std::chrono::seconds pending_answers_timeout{2};
 constexpr std::chrono::milliseconds lost_count_retry_delay{100};
-/// Keeps a `keys` event small enough for the output buffer.
+/// The most keys that one `keys` event lists, so that the event fits into the output buffer.
 constexpr std::size_t keys_shown_max = 1000;
 
 json::object key_and_ref(const any_key& key, const any_ref& ref) {
@@ -53,7 +53,7 @@ void console::receive(context&, console_message message) {
 void console::show(const console_event& entry) {
   if (has_finished_) return;
   if (lost_event_count_ > 0) show_lost_count();
-  // If events were lost, their count must be shown before the next event.
+  // Write the event only if the number of previously dropped events has been shown. Otherwise drop this event too.
   if (lost_event_count_ == 0 && options_->out->write(entry, self_->now())) return;
   if (lost_event_count_++ == 0) self_->after(lost_count_retry_delay, lost_events_timer{});
 }

@@ -61,8 +61,8 @@ struct keys_snapshot {
   std::vector<key> keys;
 };
 
-/// With `echo_received`, `listing_received` and `rejection_received`, an echo actor reports a message that it got.
-/// `echo_answer`, `any_listing` and `any_subscribe_rejected` answer the console's own requests.
+/// All messages that the console actor handles. With the `*_received` messages, an echo actor reports a message that it
+/// got. `echo_answer`, `any_listing` and `any_subscribe_rejected` answer the console's own requests.
 using console_message =
     std::variant<console_line, end_console, output_failed, node_left, lost_events_timer, stats_snapshot, keys_snapshot,
                  echo_received, listing_received, rejection_received, echo_answer, any_listing, any_subscribe_rejected,
@@ -81,7 +81,7 @@ struct console_options {
   receptionist::handle local_receptionist;
   std::shared_ptr<cluster::node> node;
   std::shared_ptr<event_sink> out;
-  /// Called once, by the console actor.
+  /// The console actor calls this once, with its result, when it has finished.
   std::function<void(console_result)> on_end;
 };
 
@@ -149,10 +149,11 @@ class console final : public actor<console_message> {
   void find(std::size_t line, const std::string& key, listing_callback on_listing);
   /// Returns the running echo actor called `name`, or shows an error and returns null.
   echo_state* find_running_echo(std::size_t line, std::string_view command, const std::string& name);
-  /// Like `find_running_echo`, but returns the console itself if no name is given.
+  /// Returns the running echo actor called `name`, or the console itself if no name is given. Shows an error if there
+  /// is no such actor.
   actor_ref<any_listing> choose_subscriber(std::size_t line, std::string_view command,
                                            const std::optional<std::string>& name);
-  /// Returns null unless the ref is one of the console's current echo actors.
+  /// Returns the state of the echo actor with this ref, or null if it is not one of the console's current echo actors.
   [[nodiscard]] echo_state* echo_of(const any_ref& ref);
 
   void show(const console_event& entry);

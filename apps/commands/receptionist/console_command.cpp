@@ -18,7 +18,7 @@ struct command_syntax {
   std::string_view name;
   std::string_view usage;
   std::string_view description;
-  std::size_t arguments_min;  ///< not counting the command's name
+  std::size_t arguments_min;  ///< the minimum number of words after the command's name
   std::size_t arguments_max;
   result<console_command> (*make)(words& arguments);
 };

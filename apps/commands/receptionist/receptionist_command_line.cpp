@@ -158,8 +158,8 @@ result<property_map> merge_receptionist_properties(property_map from_files, cons
     }
     merged.insert_or_assign("cluster.seeds", std::move(seed_list));
   }
-  // An unknown property name is probably a typo. Names that begin with "cluster." or "Ice" are checked later, by the
-  // code that reads them.
+  // Reject an unknown property name, which is probably a typo. Names that begin with "cluster." or "Ice" are checked
+  // later, by the code that reads them.
   for (const auto& [name, value] : merged) {
     if (!name.starts_with("cluster.") && !name.starts_with("Ice") && name != log_level_property && !value.empty()) {
       return fail(errc::invalid_argument,

@@ -19,23 +19,23 @@ struct receptionist_command_line {
   enum class action { run, show_help, show_version, find, keys, members };
 
   action requested{action::run};
-  std::string name;                 ///< --name
-  std::string listen;               ///< --listen
+  std::string name;                 ///< --name: this node's name in the cluster
+  std::string listen;               ///< --listen: the endpoints at which other nodes connect
   std::vector<std::string> seeds;   ///< --seed, in order
-  std::optional<std::string> file;  ///< --config
-  bool stays{};                     ///< --stay
-  bool writes_json{};               ///< --json
+  std::optional<std::string> file;  ///< --config: the configuration file
+  bool stays{};                     ///< --stay: keep running after the end of standard input
+  bool writes_json{};               ///< --json: print JSON instead of text
   /// The arguments of the form `--Name=Value`, in order. As in Ice, `--Name` alone means 1.
   std::vector<std::pair<std::string, std::string>> properties;
   std::string key;      ///< the key for `find`, or the prefix for `keys`
-  std::string timeout;  ///< --timeout
+  std::string timeout;  ///< --timeout: how long a query keeps retrying
   std::string help;     ///< a verb's help text, if it was requested
 
   [[nodiscard]] bool is_query() const noexcept { return requested >= action::find; }
 };
 
 /// Parses the arguments after `muster receptionist`. `program` is the program's name in error messages. Fails with
-/// `invalid_argument` and one sentence about the first invalid argument.
+/// `invalid_argument` and a message that describes the first invalid argument.
 [[nodiscard]] result<receptionist_command_line> parse_receptionist_command_line(std::string_view program,
                                                                                 std::span<const std::string> arguments);
 

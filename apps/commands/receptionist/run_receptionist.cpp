@@ -56,8 +56,9 @@ result<config::property_map> load_receptionist_properties(const config::receptio
 
 bool should_use_colours() { return ::isatty(STDOUT_FILENO) == 1 && std::getenv("NO_COLOR") == nullptr; }
 
-/// Delays the first query until the node has the cluster's registrations, because a script sends it before the node has
-/// joined. A guest fetches each key separately, so all its queries wait. Only the input thread calls `pass`.
+/// Delays the console's first query until the node has received the cluster's registrations, because a script may send
+/// the query before the node has joined. On a guest it delays every query, because a guest fetches each key separately.
+/// Only the input thread calls `pass`.
 class first_question {
  public:
   explicit first_question(receptionist::handle services) : services_{std::move(services)} {}

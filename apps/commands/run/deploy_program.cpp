@@ -37,7 +37,7 @@ void pause_between_polls() {
   std::this_thread::sleep_for(std::chrono::milliseconds{20});  // tidy: allow, because it polls another process
 }
 
-/// What the grid has before the change, and what it should have afterwards.
+/// The inputs of a deployment: the connection to the grid, the grid's current state, and the application to deploy.
 struct starting_point {
   std::unique_ptr<operate::api_client> grid;
   grid_survey found{};
@@ -55,9 +55,9 @@ result<program_application> plan_deployment(const config::deploy_program& comman
   return plan_application(*line, *whole, found);
 }
 
-/// Detects that the command repeats an update that is still running, and sets `start.same_rollout` if so. It plans
-/// against the update's target, and checks that nothing would change. The present state is unsuitable for that, because
-/// the finished steps affect the ids and the placement of the copies.
+/// Detects that the command repeats a rolling update that is still running, and sets `start.same_rollout` if so. The
+/// command is a repeat if it would change nothing once that update has finished. Planning from the current state would
+/// not work, because the update has already changed the ids and nodes of some copies.
 void recognise_retry(const config::deploy_program& command, const program_template& program, starting_point& start) {
   const auto& target = start.found.running_update;
   if (!target || !target->has_timing_of(strategy_for(command, start.found))) return;
@@ -88,7 +88,8 @@ result<starting_point> await_grid(const config::deploy_program& command, const p
     if (caller) deadline = std::min(deadline, os::now() + agent_settle_timeout);
     auto outcome = caller ? prepare(command, program, start) : fail(caller.error());
     if (caller && field(*caller, "right") != "admin") {
-      // Until the grid has stored its first token, the command has no token, or only the root token.
+      // Retry if the command has no token, or only the root token, because a new grid may not have stored its first
+      // admin token yet.
       const bool lacks_token = field(*caller, "name") == "anonymous" || field(*caller, "name").starts_with("root@");
       outcome = fail(lacks_token ? errc::unavailable : errc::permission_denied,
                      "this command needs an administrator: set MUSTER_TOKEN to the grid's first token, or to one "
@@ -124,7 +125,7 @@ result<void> print_descriptor(const config::deploy_program& command, const progr
   return {};
 }
 
-/// The output of a deployment. Its text appears line by line, and its JSON at the end.
+/// Prints the output of a deployment: text immediately, or with `--json` one object at the end.
 struct deployment_report {
   bool writes_json;
   boost::json::object fields;
@@ -146,8 +147,8 @@ void print_check_warning(const operate::api_client& grid, const std::string& nam
   }
 }
 
-/// Warns of copies that could not be installed, as on a failing disk. They still pass their checks, but run the
-/// previous program.
+/// Warns of copies that their node could not update, for example because its disk is failing. They still pass their
+/// checks, but run the previous program.
 void print_held_copies(const operate::api_client& grid, const program_application& wanted) {
   const auto problems = grid.call("GET", {"problems"}).value_or(boost::json::array{});
   for (const auto& problem : problems.as_array()) {

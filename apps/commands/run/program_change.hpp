@@ -7,8 +7,8 @@
 
 namespace muster::apps {
 
-/// Returns the differences in the form of `api::changes_between`. The values of environment variables may be secrets,
-/// so they appear as `(hidden)` unless `shows_values` is set.
+/// Lists the settings that differ between two deployments of a program, as `{path, before, after}` objects. The values
+/// of environment variables may be secrets, so they appear as `(hidden)` unless `shows_values` is set.
 [[nodiscard]] boost::json::array changes_of_program(const program_application& before, const program_application& after,
                                                     bool shows_values);
 [[nodiscard]] boost::json::array changes_of_strategy(const catalog::update_strategy& before,

@@ -19,7 +19,7 @@ struct program_template {
   std::vector<std::string> environment{};
   std::vector<std::pair<std::string, std::string>> properties{};
 
-  /// With a fixed port, each node can run only one copy.
+  /// Whether the program listens on a fixed port, in which case each node can run only one copy.
   [[nodiscard]] bool has_fixed_port() const;
   [[nodiscard]] bool has_environment_file() const;
   [[nodiscard]] bool has_named_ports() const;

@@ -13,7 +13,7 @@ namespace muster::config {
 
 class verb_parser;
 
-/// `muster run NAME … -- PROGRAM …`
+/// The parsed command line of `muster run NAME … -- PROGRAM …`.
 struct deploy_program {
   std::string name{};
   std::vector<std::string> command{};  ///< the program and its arguments; empty to keep the deployed ones
@@ -21,11 +21,11 @@ struct deploy_program {
   bool has_copies{false};  ///< --copies was given
   bool keeps{false};       ///< --keep: omitted options keep their deployed values
   int port{0};             ///< 0 lets each node choose a free port
-  std::string check{};     ///< a path, `tcp`, `none`, or a value of `Muster.Check`
+  std::string check{};     ///< the health check: an HTTP path, `tcp`, `none`, or a value of `Muster.Check`
   std::string grace{};
   std::string delay{};
   std::string stable_time{};
-  std::vector<std::string> environment{};  ///< `NAME=VALUE`
+  std::vector<std::string> environment{};  ///< environment variables, each as `NAME=VALUE`
   std::string environment_file{};
   std::string directory{};
   std::string user{};
@@ -46,7 +46,7 @@ struct deploy_program {
 
 using run_command = std::variant<show_text, deploy_program>;
 
-/// Parses the arguments after `run`. Wrong usage fails with `invalid_argument` and one sentence.
+/// Parses the arguments after `run`. Wrong usage fails with `invalid_argument` and a one-sentence message.
 [[nodiscard]] result<run_command> parse_run(std::span<const std::string> arguments);
 
 /// Declares `muster run`. Parsing sets `parsed` from the options before `--`; `parse_run` then adds the program.

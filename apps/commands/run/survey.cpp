@@ -92,7 +92,8 @@ std::vector<known_node> with_version_obstacles(std::vector<known_node> nodes, co
   return nodes;
 }
 
-/// Fails if a copy stays on a node that is too old for the program. A master before 0.5 does not check this.
+/// Fails if a copy stays on a node that is too old for the program. The command checks this itself, because a master
+/// before 0.5 does not.
 result<void> check_node_versions(const program_application& wanted, const std::vector<known_node>& nodes) {
   for (const auto& node : nodes) {
     const auto obstacle = version_obstacle(node, wanted.program);
@@ -160,8 +161,8 @@ result<program_application> plan_application(config::deploy_program command, con
     return out.copies.contains(copy.first) && out.copies.at(copy.first) != copy.second;
   });
   const bool replaces_copies = !before.copies.empty() && (is_update || moves_copy);
-  // Start-first needs only new server ids, because a rollout starts the servers that it adds before it stops those that
-  // it removes.
+  // Implement `--start-first` by giving the copies new server ids. That is enough, because a rollout starts the servers
+  // that it adds before it stops those that it removes.
   if (command.starts_first && replaces_copies) out.has_second_ids = !before.has_second_ids;
   return check_node_versions(out, found.nodes).map([&] { return out; });
 }

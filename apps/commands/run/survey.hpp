@@ -36,7 +36,7 @@ struct grid_survey {
 struct copies_tally {
   std::set<int> passing{};
   std::set<int> asleep{};
-  std::map<int, std::string> troubles{};  ///< why each of the other copies does not pass
+  std::map<int, std::string> troubles{};  ///< for each failing copy, its number and the reason
 };
 
 [[nodiscard]] result<copies_tally> count_copies(const operate::api_client& grid,

@@ -31,7 +31,7 @@ struct make_certificate {
 
 using tls_command = std::variant<show_text, make_authority, make_certificate>;
 
-/// Parses the arguments after `tls`. Wrong usage fails with `invalid_argument` and one sentence.
+/// Parses the arguments after `tls`. Wrong usage fails with `invalid_argument` and a one-sentence message.
 [[nodiscard]] result<tls_command> parse_tls(std::span<const std::string> arguments);
 
 /// Declares `muster tls` and its verbs. Parsing a verb sets `parsed`.

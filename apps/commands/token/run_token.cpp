@@ -33,7 +33,8 @@ int run(const config::make_token& command) {
     print_error("muster token", appended.error());
     return 1;
   } else if (::isatty(STDERR_FILENO) == 1) {
-    // Explain only on a terminal, because a script may capture both output streams as the token.
+    // Print the explanation only on a terminal, because a script may capture both stdout and stderr and use them as the
+    // token.
     explain_new_token(command);
   }
   print_result(command.writes_json,

@@ -21,7 +21,7 @@ struct make_token {
 
 using token_command = std::variant<show_text, make_token>;
 
-/// Parses the arguments after `token`. Wrong usage fails with `invalid_argument` and one sentence.
+/// Parses the arguments after `token`. Wrong usage fails with `invalid_argument` and a one-sentence message.
 [[nodiscard]] result<token_command> parse_token(std::span<const std::string> arguments);
 
 /// Declares `muster token` and its verbs. Parsing `muster token NAME` sets `parsed`. The verbs are parsed by

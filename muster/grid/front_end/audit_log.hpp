@@ -13,8 +13,8 @@
 
 namespace muster::audit {
 
-/// Implements `api::backend::read_events`. Skips the events before `since`, but returns each line whose time it cannot
-/// tell. A page can be empty although it is not the last one.
+/// Reads one page of the event log, starting at `cursor`. Skips the events before `since`, but returns each line that
+/// has no readable time. A page can be empty although it is not the last one.
 [[nodiscard]] result<api::event_page> read_event_page(const std::filesystem::path& directory, std::string_view cursor,
                                                       std::string_view since = {});
 

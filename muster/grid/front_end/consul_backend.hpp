@@ -13,7 +13,7 @@ namespace muster::front_end {
 class consul_backend {
  public:
   struct freshness {
-    duration since_contact{};  ///< since the last contact with the master, or for an agent with a replica
+    duration since_contact{};  ///< time since this replica heard from the master, or this agent from a replica
     bool is_stale{false};      ///< an agent reaches no replica, or a replica is outdated
   };
 
@@ -24,7 +24,7 @@ class consul_backend {
 
   // The front end calls these functions on its strand.
 
-  // Works like `api::gatekeeper::admit`.
+  // Checks that the sender has the `needed` right, and calls `done` with the admitted caller or a rejection.
   virtual void admit(const api::credentials& sender, api::right needed, api::gatekeeper::admission_done done) = 0;
   /// Returns true if `current` has the data for the query, and false if it soon will. Fails if the data is unavailable.
   [[nodiscard]] virtual result<bool> can_answer(const consul::query& asked) = 0;

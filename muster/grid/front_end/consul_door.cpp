@@ -61,7 +61,7 @@ void consul_front_end::serve(const std::shared_ptr<os::http_exchange>& exchange,
                                });
   }
   if (routed.edit_from) {
-    // The callback may run on any thread, because it uses nothing that belongs to the strand.
+    // Read the body and apply the edit. The callback may run on any thread, because it uses no state of the strand.
     return exchange->read_body(
         [&backend = backend_, exchange, sender, user, edit_from = routed.edit_from](std::string body) {
           const auto wanted = edit_from(body);

@@ -23,7 +23,7 @@ class consul_front_end {
   void take(const std::shared_ptr<os::http_exchange>& exchange, api::credentials sender);
   /// Retries the waiting reads. Call it when the backend's state has changed. Returns the deadline for the next call.
   [[nodiscard]] instant turn();
-  /// Makes blocking queries return at once; see `query_table::stop_blocking`.
+  /// Makes all waiting and future blocking queries return without waiting for a change.
   void stop_blocking() noexcept { queries_.stop_blocking(); }
 
  private:
@@ -44,8 +44,9 @@ class consul_front_end {
   const consul::identity self_;
   os::strand& strand_;
   consul::query_table queries_{self_};
-  std::vector<held_read> held_;             ///< reads that wait for the backend's data, or for a service to start
-  std::set<services::wake_request> woken_;  ///< the starts requested since `held_` was last retried
+  std::vector<held_read> held_;  ///< reads that wait for the backend's data, or for a service to start
+  /// The on-demand starts requested since the waiting reads were last retried.
+  std::set<services::wake_request> woken_;
   std::shared_ptr<const services::picture> held_for_;  ///< the state with which `held_` was last retried
   instant retry_at_{};
 };

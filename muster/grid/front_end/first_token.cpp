@@ -14,8 +14,8 @@ namespace muster::front_end {
 namespace {
 
 constexpr std::string_view first_token_name = "admin";
-/// How often to check at startup whether the replica serves. It is short, because a script needs the token right after
-/// that.
+/// How often to check at startup whether the replica is serving. The interval is short, because a script needs the
+/// first admin token as soon as it is.
 constexpr duration first_token_poll_at_start = std::chrono::milliseconds{5};
 constexpr duration first_token_retry_delay = std::chrono::milliseconds{250};
 

@@ -13,12 +13,14 @@ namespace muster::front_end {
 
 inline constexpr std::size_t first_token_bytes_max = 512;
 
-/// Parses the content of the first token's file, which must be one word of at least 32 ASCII characters.
+/// Parses the content of the file with the grid's first admin token, which must be one word of at least 32 ASCII
+/// characters.
 [[nodiscard]] std::optional<std::string> parse_first_token(std::string_view text);
 
 [[nodiscard]] result<std::string> read_or_create_token(const std::string& file);
 
-/// Whether this master has a database without tokens, or a restored one that does not know the token in `file`.
+/// Whether this master must store an admin token: its database has none, or was just restored and lacks the token in
+/// `file`.
 [[nodiscard]] bool needs_first_token(const registry::published_state& state, const std::string& file);
 
 /// Creates the first admin token when this replica is master of a database without tokens. A restored database gets an
@@ -31,7 +33,7 @@ class first_token {
   first_token(const api::backend& replica, os::strand& strand, event_log& log)
       : replica_{replica}, strand_{strand}, log_{log} {}
 
-  /// Starts trying to store the first token, unless no file is configured. Any thread may call it.
+  /// Starts trying to store the grid's first admin token, unless no file is configured. Any thread may call it.
   void start();
 
  private:

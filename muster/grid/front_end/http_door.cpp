@@ -41,7 +41,7 @@ http_front_end::http_front_end(const std::function<api::backend(executor&)>& bac
     is_awake_ = false;
     if (const auto now = strand_.now(); now >= tokens_expire_) {
       tokens_expire_ = now + std::chrono::milliseconds{50};
-      tokens_.refresh();  // so that open streams notice a revoked token
+      tokens_.refresh();  // reread the token file, so that open event streams notice a revoked token
     }
     strand_.wake_at(std::min(consul_.turn(), feed_.turn()));
   });
@@ -185,7 +185,7 @@ void http_front_end::take_forwarded(const api::credentials& sender, const api::r
 void http_front_end::open_stream(const std::shared_ptr<os::http_exchange>& exchange) {
   const auto sender = api::parse_authorization(exchange->request().header("authorization"));
   auto token_hash = sender ? os::hash_of_token(sender->secret) : "";
-  // A password login has no token that could be revoked.
+  // For a password login, skip the check for a revoked token that precedes each event.
   if (sender && sender->user && !owner_of(token_hash)) token_hash.clear();
   feed_.subscribe([this, exchange, token_hash](const api::live_feed::event_text& event) {
     return (token_hash.empty() || owner_of(token_hash)) && exchange->send_event(event);
@@ -204,8 +204,8 @@ void http_front_end::verify(const api::authorization& login, bool is_local,
     return done(fail(errc::unavailable,
                      "this replica cannot check logins until it has finished starting; try again, or use a token"));
   }
-  // Use a verifier that accepts every login only for local callers. Many grids use Ice's null verifier, and opening the
-  // HTTP port for metrics must not make everyone on the network an administrator.
+  // If the verifier accepts any password, reject logins from other machines. Many grids use Ice's null verifier, and
+  // opening the HTTP port for metrics must not make everyone on the network an administrator.
   if (!verifier_->check || (verifier_->accepts_all && !is_local)) return done(false);
   verifier_->check(*login.user, login.secret, [&log = log_, done](const result<bool>& verdict) {
     if (verdict) return done(*verdict);

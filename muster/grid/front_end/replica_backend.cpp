@@ -31,8 +31,8 @@ std::shared_ptr<const services::picture> replica_backend::current() {
 
 void replica_backend::confirm(const api::responder& done) {
   if (replica_.service.current()->role == replication::role::master) return confirm_as_master(done);
-  // An older master does not know this request and rejects it, but that still confirms this slave's data. A master
-  // answers only active slaves at all, and they have every acknowledged change.
+  // If the master is too old for consistent reads, treat its rejection of this request as a confirmation. A master
+  // answers only active slaves, so any answer proves that this slave has every acknowledged change.
   const bool refusal_confirms = !replica_.service.current()->check_master_runs(catalog::release_with::consistent_reads);
   to_master_(/*sender=*/{}, {"GET", "/v1/status/leader"}, [done, refusal_confirms](const api::response& answer) {
     done(refusal_confirms && answer.status <= 403 ? api::response{} : answer);
@@ -87,9 +87,9 @@ void replica_backend::forward(const api::credentials& sender, const api::request
     return done(consul::refusal_of(understood.error()));
   }
   if (!services::is_renewal(current->view.state, wanted)) return to_master_(sender, asked, done);
-  // A renewal succeeds even if the master is down, because the next master grants a full TTL. It fails if this replica
-  // is partitioned from a live master, which would let the check expire. Answering twice is harmless: an exchange sends
-  // only its first response.
+  // Answers a TTL renewal without the master. The renewal succeeds if the master is down, because the next master
+  // grants a full TTL. It fails if this replica is partitioned from a live master, which would let the check expire.
+  // Answering twice is harmless: an exchange sends only its first response.
   const auto answer_alone = [&service = replica_.service, done] {
     done(service.current()->is_cut_off
              ? api::to_response({errc::unavailable,

@@ -11,7 +11,8 @@ namespace muster::front_end {
 inline constexpr std::string_view root_token_name = "root-token";
 
 /// A secret that proves that the caller is root, or the agent's user, on a server agent's machine. A user who can read
-/// it can also read the agent's key and database. It is valid only from loopback, and for `route_needs::admits_root`.
+/// it can also read the agent's key and database. It is valid only from loopback, and only for the routes that are
+/// marked with `admits_root`.
 class root_token {
  public:
   /// Reads the token's file, and creates it if necessary. Only a server agent has a root token.

@@ -10,10 +10,10 @@
 
 #include "muster/base/result.hpp"
 
-/// Rights, tokens, and the headers that decide who gets in (docs/reference/access.md).
+/// Rights, tokens, and the headers that decide whether an HTTP request is admitted (docs/reference/access.md).
 namespace muster::api {
 
-/// Each right includes the ones before it.
+/// A caller's access level. Each level includes the ones before it.
 enum class right : std::uint8_t { none, read, register_services, admin };
 inline constexpr auto right_names = std::to_array<std::string_view>({"none", "read", "register", "admin"});
 
@@ -44,7 +44,7 @@ struct authorization {
 /// Reads the value of an `Authorization` header with the scheme `Basic` or `Bearer`.
 [[nodiscard]] std::optional<authorization> parse_authorization(std::string_view header);
 
-/// The headers that a browser sets and a page cannot change. A missing one is empty.
+/// The request headers that a browser sets and a web page cannot forge. A missing header is empty.
 struct browser_headers {
   std::string_view host{};
   std::string_view origin{};

@@ -8,7 +8,7 @@ namespace {
 
 verdict refusal(const error& cause, unsigned status = 0) { return {tl::unexpected{to_response(cause, status)}}; }
 
-/// Status 401 asks the sender for credentials.
+/// Rejects a request with status 401, which asks the sender for credentials.
 verdict challenge(std::string message) { return refusal({errc::permission_denied, std::move(message)}, 401); }
 
 }  // namespace
@@ -26,8 +26,8 @@ result<credentials> screen(const admission_rules& rules, credentials sender, con
 
 verdict judge(const admission_rules& rules, const credentials& sender, right needed, const token_finder& find_token) {
   auto given = sender.authorization.empty() ? std::nullopt : parse_authorization(sender.authorization);
-  // Accept only a bearer token if the `Host` header is not one of ours. After DNS rebinding, the browser may send a
-  // remembered login.
+  // If the `Host` header does not name this server, require a bearer token. A login is not enough, because after DNS
+  // rebinding the browser may send a remembered one.
   if (sender.foreign_host && (!given || given->user)) return refusal(*sender.foreign_host);
   const bool is_agent = rules.kind == front_end_kind::agent;
   // Cap `granted` at the right to register. It may come from another process, which must not be able to make a sender
@@ -44,7 +44,8 @@ verdict judge(const admission_rules& rules, const credentials& sender, right nee
   }
 
   if (!given) return challenge("the header Authorization must have a Basic login or a Bearer token");
-  const auto found = find_token(given->secret);  // a token is also accepted as the password of any user
+  // A token may also be sent as the password of a Basic login, with any user name.
+  const auto found = find_token(given->secret);
   if (!found) return refusal(found.error());
   if (!*found) {
     auto out = challenge(is_agent ? "the token is not accepted" : "the login or the token is not accepted");

@@ -30,8 +30,8 @@ struct admission_rules {
   std::vector<config::host_and_port> listeners{};  ///< the addresses at which an agent serves HTTP and HTTPS
 };
 
-/// Rejects a cross-origin request from a browser. Otherwise returns the sender with `granted` and `foreign_host` filled
-/// in.
+/// Rejects a cross-origin request from a browser. Otherwise returns the sender with its right without credentials
+/// (`granted`), and any error about its `Host` header (`foreign_host`).
 [[nodiscard]] result<credentials> screen(const admission_rules& rules, credentials sender,
                                          const browser_headers& headers, bool uses_tls);
 

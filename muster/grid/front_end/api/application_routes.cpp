@@ -55,7 +55,7 @@ json::object summarise_sync(const valid_application& change) {
   return out;
 }
 
-/// Reads the parameters that all changes have.
+/// Reads the query parameters that all changes of an application accept, such as `delay` and `stable`.
 result<registry::update_policy> common_policy_of(const call& asked, bool waits, bool rolls) {
   const auto delay = parse_delay(asked.parameter("delay", restart_delay_default));
   if (!delay) return fail(delay.error());
@@ -102,7 +102,8 @@ json::object summarise_application(const call& asked, const catalog::application
           {"rollout", summarise_rollout(asked, application)}};
 }
 
-/// What the running update deploys, so that a retried command can recognise it as its own. Null if none is running.
+/// Describes the rolling update in progress, so that a retried command can detect that it has already started this
+/// update. Returns null if none is running.
 json::value rollout_target_json(const call& asked, const catalog::application& application) {
   const auto* record = open_update_of(asked.state->view.state.rollouts(), application.id());
   if (!application.rollout || record == nullptr || record->stage != catalog::rollout_stage::running) return nullptr;

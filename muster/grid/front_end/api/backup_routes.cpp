@@ -1,4 +1,5 @@
-// The routes through which `muster backup` reads one state of a replica, in parts that can pass through a slave.
+// The routes through which `muster backup` downloads a snapshot of a replica, in chunks that are small enough for a
+// slave to forward.
 
 #include <algorithm>
 #include <chrono>
@@ -12,8 +13,8 @@ namespace muster::api {
 namespace {
 
 constexpr std::size_t backup_part_bytes = std::size_t{256} << 10U;
-/// Each open backup holds a snapshot in memory, even if its command was killed. At this limit, a new backup evicts the
-/// least recently used one.
+/// The maximum number of backups in progress. Each holds a snapshot in memory, even if its command was killed. At this
+/// limit, a new backup evicts the least recently used one.
 constexpr std::size_t open_backups_max = 4;
 
 void keep_backup(const call& asked, const registry::backup& taken) {
@@ -71,7 +72,7 @@ void end_backup(const call& asked) {
   const auto detail = fmt::format("up to change {}{}", ended.mapped().last_change, is_stale ? ", stale" : "");
   auto& service = asked.replica.service;
   const registry::audit_record record{asked.caller, "save_backup", asked.replica.settings.replica_name, detail};
-  // Runs on the replica's strand.
+  // Write the audit record on the replica's strand.
   service.with_replica([&service, record](const auto&) { service.audit().add(record); });
   asked.answer(json::object{});
 }

@@ -38,7 +38,8 @@ struct call {
   [[nodiscard]] result<bool> flag(std::string_view key) const { return flag_of(target, key); }
   void answer(const json::value& content) const;
   void refuse(const error& cause) const;
-  /// Returns the callback for an action. It answers with the action's error, or else runs `describe` on the new state.
+  /// Returns a completion callback for an administrative action. On failure, the callback answers with the error. On
+  /// success, it calls `describe` to answer from the replica's new state.
   [[nodiscard]] registry::admin_answer<void> then(void (*describe)(const call&)) const;
 };
 
@@ -64,7 +65,7 @@ struct call {
 /// Builds the list of replicas, and passes it to `use` on the replica's strand.
 void with_replicas(const call& asked, std::function<void(json::array)> use);
 
-// grid_routes.cpp
+// The handlers for the grid's status, replicas and events (grid_routes.cpp).
 void get_counters(const call& asked);
 void get_status(const call& asked);
 void list_problems(const call& asked);
@@ -77,16 +78,16 @@ void resume_takeover(const call& asked);
 void forget_replica(const call& asked);
 void list_events(const call& asked);
 void list_sessions(const call& asked);
-// application_routes.cpp
+// The handlers for applications (application_routes.cpp).
 void list_applications(const call& asked);
 void describe_application(const call& asked);
 void validate_application(const call& asked);
 void diff_application(const call& asked);
 void sync_application(const call& asked);
 void remove_application(const call& asked);
-/// Reads the parameters of a sync.
+/// Reads the update policy from the query parameters of a request that deploys an application.
 [[nodiscard]] result<registry::update_policy> policy_of(const call& asked);
-/// Reads the parameters of a change that is always a rollout.
+/// Reads the update policy from the query parameters of a request that is always rolling: a rollback or a restart.
 [[nodiscard]] result<registry::update_policy> rolling_policy_of(const call& asked);
 /// The application that the route names. Never null.
 [[nodiscard]] result<const catalog::application*> application_of(const call& asked);
@@ -94,7 +95,7 @@ void remove_application(const call& asked);
 [[nodiscard]] json::object summarise_change(const catalog::application* before,
                                             const IceGrid::ApplicationDescriptor& after,
                                             const descriptor::contents& expanded);
-// rollout_routes.cpp
+// The handlers for rollouts (rollout_routes.cpp).
 void list_rollouts(const call& asked);
 void roll_restart(const call& asked);
 void resume_rollout(const call& asked);
@@ -102,47 +103,47 @@ void undo_rollout(const call& asked);
 /// Summarises the application's unfinished update. Returns null if it has none.
 [[nodiscard]] json::value summarise_rollout(const call& asked, const catalog::application& application);
 
-// version_routes.cpp
+// The handlers for an application's history and rollbacks (version_routes.cpp).
 void list_versions(const call& asked);
 void describe_rollback(const call& asked);
 void roll_back(const call& asked);
-// change_routes.cpp
+// The handlers that transfer encoded descriptors and changes (change_routes.cpp).
 void list_descriptors(const call& asked);
 void get_default_templates(const call& asked);
 void apply_change(const call& asked);
 void apply_changes(const call& asked);
 
-// backup_routes.cpp
+// The handlers for backups (backup_routes.cpp).
 void begin_backup(const call& asked);
 void read_backup(const call& asked);
 void end_backup(const call& asked);
-// catalog_routes.cpp
+// The handlers for replica groups, adapters and objects (catalog_routes.cpp).
 void list_groups(const call& asked);
 void describe_group(const call& asked);
 void list_adapters(const call& asked);
 void list_objects(const call& asked);
-// service_routes.cpp
+// The handlers for services (service_routes.cpp).
 void list_services(const call& asked);
 void describe_service(const call& asked);
 void list_prometheus_targets(const call& asked);
-// instance_routes.cpp
+// Registers or deregisters an instance, or sets its maintenance mode (instance_routes.cpp).
 void edit_instance(const call& asked);
 /// Parses a request to register, deregister or maintain an instance. `target` must match one of `edit_instance`'s
 /// routes.
 [[nodiscard]] result<instance_request> instance_request_of(const std::string& name, const parsed_target& target);
 
-// cluster_routes.cpp
+// The handlers for the cluster of actors (cluster_routes.cpp).
 void list_members(const call& asked);
 void list_keys(const call& asked);
 void list_singletons(const call& asked);
 
-// token_routes.cpp
+// The handlers for tokens and the caller's identity (token_routes.cpp).
 void get_caller(const call& asked);
 void list_tokens(const call& asked);
 void create_token(const call& asked);
 void remove_token(const call& asked);
 
-// node_routes.cpp
+// The handlers for nodes (node_routes.cpp).
 void list_nodes(const call& asked);
 void describe_node(const call& asked);
 void forget_node(const call& asked);
@@ -150,9 +151,9 @@ void revoke_node(const call& asked);
 void list_revocations(const call& asked);
 void drain_node(const call& asked);
 void resume_node(const call& asked);
-// server_routes.cpp
+// The handlers for servers (server_routes.cpp).
 void list_servers(const call& asked);
-/// The ids that the parameters `id`, `node`, `app` and `group` select, sorted.
+/// Returns the sorted ids of the servers that the query parameters `id`, `node`, `app` and `group` select.
 [[nodiscard]] result<std::vector<std::string>> selected_servers(const call& asked);
 void describe_server(const call& asked);
 void start_server(const call& asked);

@@ -1,5 +1,5 @@
-// The routes through which `muster app` and `muster db diverged` read and send the catalog's own encodings, in Base64.
-// Those commands read XML files on their own machine, and compare descriptors there.
+// The routes that transfer descriptors and changes in the catalog's binary encoding, as Base64. `muster app` and
+// `muster db diverged` use them, because these commands read their files and compare descriptors locally.
 
 #include <algorithm>
 #include <atomic>

@@ -24,7 +24,7 @@ void gatekeeper::admit(const credentials& sender, right needed, admission_done d
     if (attempts.size() == 1) verify_next(sender.address);
     return;
   }
-  // Count tokens separately, so that a script with a revoked token does not block logins.
+  // Count rejected tokens separately from failed logins, so that a script with a revoked token does not block logins.
   const auto key = sender.address + " with tokens";
   const auto delay = delay_of(source_at(key));
   done(tl::unexpected{delay ? *delay : count_failure(key)});
@@ -49,8 +49,8 @@ void gatekeeper::verify_next(const std::string& address) {
     if (!accepted.value_or(false)) {
       outcome = tl::unexpected{accepted ? count_failure(address) : to_response(accepted.error())};
     }
-    // One verdict answers all identical logins. If the verifier fails, all waiting logins fail, because each would
-    // otherwise wait for its own timeout.
+    // Give this result to all waiting logins that have the same credentials. If the verifier fails, all waiting logins
+    // fail, because each would otherwise wait for its own timeout.
     std::erase_if(from.attempts, [&](const attempt& waiting) {
       const bool is_answered = !accepted || (waiting.login == checked.login && waiting.is_local == checked.is_local);
       if (is_answered) waiting.done(outcome);

@@ -12,8 +12,8 @@
 
 namespace muster::api {
 
-/// Admits HTTP requests at a replica. It applies `judge`, sends passwords to the verifier, and throttles an address
-/// whose logins fail. Owned by one strand.
+/// Admits HTTP requests at a replica. It checks tokens and rights, sends passwords to the verifier, and throttles an
+/// address whose logins fail. Owned by one strand.
 class gatekeeper {
  public:
   using admission = api::admission;
@@ -29,12 +29,12 @@ class gatekeeper {
 
   gatekeeper(admission_rules rules, ports dependencies) : rules_{std::move(rules)}, ports_{std::move(dependencies)} {}
 
-  /// Unlike the other functions, this may be called from any thread.
+  /// Returns the admission rules. Unlike the other member functions, this one may be called from any thread.
   [[nodiscard]] const admission_rules& rules() const noexcept { return rules_; }
   /// Checks that the sender has the `needed` right. Calls `done` on the strand, with the admitted caller or a
   /// rejection.
   void admit(const credentials& sender, right needed, admission_done done);
-  /// Answers the logins that still wait for the verifier. Call it after the strand has stopped.
+  /// Rejects the logins that still wait for the verifier. Call it after the strand has stopped.
   void refuse_waiting();
 
  private:
@@ -44,7 +44,8 @@ class gatekeeper {
     admission_done done;
   };
   struct source {
-    /// Logins are verified one at a time. Otherwise many guesses could be checked before the throttling begins.
+    /// The queue of logins from this address. They are verified one at a time, because otherwise many guesses could be
+    /// checked before the throttling begins.
     std::list<attempt> attempts;
     unsigned failures{0};
     instant last_failure{};

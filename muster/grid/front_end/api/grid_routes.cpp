@@ -172,7 +172,7 @@ void list_events(const call& asked) {
   json::array events;
   std::size_t damaged_count = 0;
   for (const auto& line : page->lines) {
-    json::error_code damage;  // a crash or a full disk can leave half a line
+    json::error_code damage;  // tolerate invalid JSON, because a crash or a full disk can leave half a line
     auto record = json::parse(line, damage);
     const auto* time = record.find_pointer("/time", damage);
     if (time == nullptr || !time->is_string()) {

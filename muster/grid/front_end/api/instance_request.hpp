@@ -24,7 +24,7 @@ struct instance_request {
 
 using instance_editor =
     std::function<void(const catalog::service_edit&, const std::function<void(const result<void>&)>&)>;
-/// Makes the edits one after another, and answers.
+/// Applies the request's edits in order, and then sends the response through `done`.
 void carry_out(instance_request wanted, const instance_editor& edit, const responder& done);
 
 }  // namespace muster::api

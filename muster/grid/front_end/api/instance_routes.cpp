@@ -74,7 +74,7 @@ result<instance_request> to_register(const parameters& asked) {
   if (!record) return fail(record.error());
   instance_request out{
       record->instance.id, {catalog::register_instance{*record, /*replaces_checks=*/true}}, "registered"};
-  // Registering also passes the TTL check, so a script renews the TTL by repeating the call.
+  // Mark the TTL check as passing too, so that a script can renew the TTL by registering again.
   if (asked.target.parameters.contains("ttl")) {
     out.edits.emplace_back(catalog::report_check{record->checks.front().definition.id});
   }

@@ -10,7 +10,8 @@ namespace muster::api {
 namespace {
 
 constexpr duration refresh_interval = std::chrono::milliseconds{100};
-/// Keeps proxies from closing an idle stream, and lets each side notice that the other has gone.
+/// How often an idle stream gets a heartbeat. It keeps proxies from closing the stream, and lets each side notice that
+/// the other has gone.
 constexpr duration heartbeat_interval = std::chrono::seconds{3};
 
 live_feed::event_text make_event(std::string_view name, const json::object& content) {

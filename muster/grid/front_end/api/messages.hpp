@@ -22,8 +22,8 @@ struct response {
   std::string body;      ///< on failure `{"error": SENTENCE, "code": CODE}`
 };
 
-/// The value of `reason` in the error for an already bootstrapped grid. The error's `code` cannot show that, because
-/// other rejected bootstraps have `conflict` too.
+/// The value of the field `reason` in the error for a grid that is already bootstrapped. The field `code` cannot
+/// identify this case, because it is `conflict` for other rejected bootstraps too.
 inline constexpr const char* already_bootstrapped = "already_bootstrapped";
 
 /// The maximum number of changes in one request to `/api/v1/changes/batch`.
@@ -37,8 +37,8 @@ using responder = std::function<void(response)>;
 
 /// What an HTTP request says about its sender.
 struct credentials {
-  std::string authorization{};  ///< the header's value
-  std::string address{};        ///< without the port
+  std::string authorization{};  ///< the value of the `Authorization` header
+  std::string address{};        ///< the sender's IP address, without the port
   bool is_local{false};         ///< from loopback, and not through a proxy
   bool is_proxied{false};
   right granted{right::none};      ///< the right that the receiving agent grants; used only without `authorization`

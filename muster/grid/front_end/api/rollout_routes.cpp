@@ -6,8 +6,7 @@
 namespace muster::api {
 namespace {
 
-/// Whether the rollout is paused because the master may have been replaced, and waits for a slave to confirm that it
-/// has not.
+/// Whether the rollout is paused until a slave confirms that this master has not been replaced by another one.
 bool awaits_slaves(const registry::published_state& state, const catalog::rollout_record& record) {
   if (record.stage != catalog::rollout_stage::running || !state.may_have_been_replaced()) return false;
   const auto* master = state.replicas->find(state.master_name);

@@ -14,7 +14,7 @@
 
 namespace muster::api {
 
-/// Some lines of the event log.
+/// One page of lines from the event log.
 struct event_page {
   std::vector<std::string> lines;
   std::string cursor;  ///< where the next page begins
@@ -46,12 +46,12 @@ struct backend {
   std::function<result<event_page>(std::string_view cursor, std::string_view since)> read_events;
   const metrics::registry_metrics& metrics;
   std::function<void()> on_backup_saved{[] {}};
-  forwarder pass_on{};  ///< forwards a request to the replica that `replica_named_by` returns
+  forwarder pass_on{};  ///< forwards a request to the replica that the request names
   /// The open backups, by id. Use them only on `strand`.
   std::shared_ptr<std::map<std::string, open_backup>> backups{std::make_shared<std::map<std::string, open_backup>>()};
   // Only the HTTP front end sets the members below.
   std::function<new_token()> make_token{};
-  std::string first_token_file{};  ///< absolute, for commands on this machine
+  std::string first_token_file{};  ///< the absolute path of the first admin token's file, for local commands
   std::string authority_file{};    ///< the CA certificate's absolute path
 };
 
@@ -68,7 +68,7 @@ struct route_needs {
   api::right right{right::read};
   route_kind kind{route_kind::local};
   catalog::release since{catalog::release_with::http_api};  ///< the first release whose master understands the request
-  bool admits_root{false};                                  ///< see `front_end::root_token`
+  bool admits_root{false};                                  ///< the route accepts a server agent's `root-token`
 };
 
 [[nodiscard]] inline registry::requester requester_of(const std::string& user, const credentials& sender) {
@@ -90,7 +90,8 @@ struct route_needs {
 void handle(const backend& replica, const registry::requester& caller, right granted, const request& asked,
             responder done);
 
-/// Adds the path of the first token's file to an answer, if the sender is on this machine and has sent no token.
+/// Adds the path of the first admin token's file to an answer, so that a local command can read the token. It does so
+/// only if the sender is on this machine and has sent no token.
 [[nodiscard]] response with_token_file(response refusal, const backend& replica, const credentials& sender);
 [[nodiscard]] response with_token_file(response answer, const std::string& file, const credentials& sender);
 

@@ -114,7 +114,7 @@ std::optional<node_protocol::file_position> from_cursor(std::string_view cursor)
 void read_log(const call& asked, const node_protocol::file_read& read) {
   auto on_chunk = [asked, next = read](const registry::admin_result<node_protocol::file_chunk>& chunk) mutable {
     if (!chunk) return asked.refuse(chunk.error().cause);
-    // The first read only finds the place where the last lines begin.
+    // A read without a position only finds where the last lines begin, so read again from there.
     if (!std::exchange(next.from, chunk->next)) return read_log(asked, next);
     const std::string file_id{chunk->next.file.begin(), chunk->next.file.end()};
     asked.answer(json::object{{"text", text(chunk->text)},

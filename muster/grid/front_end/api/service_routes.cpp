@@ -23,15 +23,15 @@ json::object describe_check(const catalog::service_check& check) {
   const auto time_or_null = [](std::int64_t ms) {
     return text_or_null(ms != 0 ? to_duration_text(std::chrono::milliseconds{ms}) : "");
   };
-  return {
-      {"id", definition.id},
-      {"kind", kind_name_of(definition)},
-      {"target", text_or_null(definition.target.substr(0, definition.target.find('?')))},  // a query may hold a secret
-      {"interval", time_or_null(definition.interval_ms)},
-      {"remove_after", time_or_null(definition.remove_after_ms)},
-      {"health", to_string(last.status)},
-      {"notes", definition.notes},
-      {"output", last.output}};
+  return {{"id", definition.id},
+          {"kind", kind_name_of(definition)},
+          // Omit the URL's query string, which may hold a secret.
+          {"target", text_or_null(definition.target.substr(0, definition.target.find('?')))},
+          {"interval", time_or_null(definition.interval_ms)},
+          {"remove_after", time_or_null(definition.remove_after_ms)},
+          {"health", to_string(last.status)},
+          {"notes", definition.notes},
+          {"output", last.output}};
 }
 
 json::object describe_instance(const services::instance& one) {

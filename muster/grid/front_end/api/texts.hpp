@@ -21,7 +21,7 @@ using muster::to_time_text;
 /// Splits `/a/b?c=d&e=f`, and undoes the escapes. Fails with `invalid_argument`.
 [[nodiscard]] result<parsed_target> parse_target(std::string_view target);
 
-/// Whether the answer to a change with this target may take as long as a rollout.
+/// Whether a change request with this URL may wait for servers, and so take as long as a rollout.
 [[nodiscard]] inline bool waits_for_servers(std::string_view target) {
   return target.starts_with("/api/v1/applications/") || target.starts_with("/api/v1/rollouts/") ||
          target.find("stable=") != std::string_view::npos || target.find("wait=true") != std::string_view::npos;
@@ -29,7 +29,7 @@ using muster::to_time_text;
 
 /// The default time for which a server keeps running between its withdrawal from discovery and its restart.
 inline constexpr std::string_view restart_delay_default = "1s";
-/// Fails with `invalid_argument` unless the text is a time of up to a day, with a unit.
+/// Parses a duration such as `30s`. Fails with `invalid_argument` if it has no unit, or is longer than a day.
 [[nodiscard]] result<duration> parse_delay(std::string_view text);
 
 }  // namespace muster::api

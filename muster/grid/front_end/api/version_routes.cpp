@@ -33,8 +33,8 @@ struct rollback {
   descriptor::contents expanded{descriptor::expand_application(wanted)};
 
   [[nodiscard]] std::vector<std::string> deleted_data() const {
-    // A rollback of a `muster run` program does not count as deleting data: each copy stays, or is replaced under its
-    // alternate id (`web-1b` for `web-1`).
+    // A rollback of a `muster run` program does not count as deleting data: each copy of the program stays, or is
+    // replaced under its alternate id (`web-1b` for `web-1`).
     if (descriptor::has_copies(stored->info->descriptor) && descriptor::has_copies(wanted)) return {};
     return descriptor::deleted_data(*stored->owned, expanded);
   }

@@ -128,7 +128,7 @@ result<written> agent_self(const reading& in) {
                                    {"Server", host.role == catalog::host_role::server},
                                    {"Version", claimed_version},
                                    {"Revision", "muster"}};
-  // Muster measures no distances, so each node is at the origin.
+  // Report a network coordinate of zero for every node, because Muster does not measure round-trip times.
   const json::object coordinate{{"Vec", json::array(8, 0)}, {"Error", 0}, {"Adjustment", 0}, {"Height", 0}};
   return written{serialize_json(
       json::object{{"Config", configuration},

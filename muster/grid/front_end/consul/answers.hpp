@@ -6,7 +6,7 @@
 /// as a node, and so does the address of each instance that has no host.
 namespace muster::consul {
 
-// agent_answers.cpp
+// The answers under /v1/agent/ (agent_answers.cpp).
 [[nodiscard]] result<written> agent_self(const reading& in);
 [[nodiscard]] result<written> agent_members(const reading& in);
 [[nodiscard]] result<written> agent_services(const reading& in);
@@ -15,7 +15,7 @@ namespace muster::consul {
 [[nodiscard]] result<written> agent_health_by_id(const reading& in);
 [[nodiscard]] result<written> agent_health_by_name(const reading& in);
 
-// answers.cpp
+// The answers about the catalog, health and status (answers.cpp).
 [[nodiscard]] result<written> catalog_datacenters(const reading& in);
 [[nodiscard]] result<written> catalog_services(const reading& in);
 [[nodiscard]] result<written> catalog_service(const reading& in);

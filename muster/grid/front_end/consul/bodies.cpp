@@ -100,7 +100,8 @@ catalog::service_check read_check(field_reader& in, const std::string& id, const
 
 void read_checks(field_reader& in, catalog::registration& record, sender from, result<void>& outcome) {
   const auto given = in.objects("Check", "Checks");
-  if (outcome) outcome = check_limits(record.instance);  // check sizes first, because each check copies the id and name
+  // Enforce the size limits before reading the health checks, because each one copies the instance's id and name.
+  if (outcome) outcome = check_limits(record.instance);
   for (std::size_t i = 0; i < given.size() && outcome; ++i) {
     field_reader fields{*given[i], "a check", outcome};
     fields.ignore({"ServiceID"});

@@ -8,7 +8,7 @@
 #include "muster/grid/catalog/registration.hpp"
 
 /// The JSON that Consul's clients send. Names of fields match in any case. An unknown field is refused unless it is
-/// empty, because many clients send all fields that they know. Any input is safe.
+/// empty, because many clients send all fields that they know. The parsers are safe for untrusted input.
 namespace muster::consul {
 
 inline constexpr std::size_t body_bytes_max = std::size_t{512} << 10U;
@@ -25,7 +25,7 @@ inline constexpr std::size_t body_bytes_max = std::size_t{512} << 10U;
 [[nodiscard]] result<catalog::registration> read_service_object(const boost::json::value& object);
 [[nodiscard]] result<catalog::put_check> read_check_object(const boost::json::value& object);
 
-/// Fails with `not_found` unless `wanted` is empty or names `own`.
+/// Fails with `not_found` if a request names a datacenter (`wanted`) other than this grid's (`own`).
 [[nodiscard]] result<void> check_datacenter(std::string_view wanted, std::string_view own);
 
 /// Reads a time in Go's form, such as `1m30s`.

@@ -51,8 +51,9 @@ result<json::value> parse_json_file(std::string_view text) {
 
 bool is_whole(double number) { return std::abs(number) < 1e15 && std::trunc(number) == number; }
 
-/// Converts a block to the form of an HTTP request's body, with the lists `services`, `checks` and `ports`. In Consul's
-/// files, a block may stand for a list with one element, and a list of blocks for their union.
+/// Normalises a block of a Consul configuration file to the form of an HTTP request's body, in which `services`,
+/// `checks` and `ports` are lists. A file may have a single block in place of such a list, or a list of blocks in place
+/// of one merged block.
 json::value in_plain_form(const json::value& block, bool may_have_lists) {
   json::object out;
   const auto add_members = [&](const json::object& members) {
@@ -67,7 +68,7 @@ json::value in_plain_form(const json::value& block, bool may_have_lists) {
       }
       if (value.is_null()) continue;
       auto& all = out[key].is_array() ? out[key].get_array() : out[key].emplace_array();
-      // `check` goes before `checks`, because default ids depend on the order.
+      // Insert the entries of `check` before those of `checks`, because a check's default id depends on its position.
       auto position = is_single ? 0 : std::ssize(all);
       for (const auto& one : value.is_array() ? value.get_array() : json::array(1, value)) {
         all.insert(all.begin() + position++, in_plain_form(one, /*may_have_lists=*/true));

@@ -16,7 +16,7 @@ struct definition_file {
   std::vector<std::string> ignored_settings{};  ///< settings in the file that configure Consul's own agent
 };
 
-/// Reads a Consul configuration file that defines services and checks. Any input is safe.
+/// Reads a Consul configuration file that defines services and checks. It is safe for untrusted input.
 [[nodiscard]] result<definition_file> read_definition_file(std::string_view text, file_syntax syntax);
 
 }  // namespace muster::consul

@@ -13,8 +13,8 @@ namespace json = boost::json;
 
 struct node_ref;
 
-/// Writes a list or an object item by item, so that a long one never exists as a tree. It leaves out the items that the
-/// query's filter does not match.
+/// Serialises a JSON list or object item by item, to avoid building a large JSON tree in memory. It leaves out the
+/// items that the query's filter does not match.
 class item_writer {
  public:
   item_writer(std::string_view brackets, const reading& in)
@@ -23,7 +23,8 @@ class item_writer {
   /// Whether the item matches the query's filter. If the filter cannot be applied to it, `finish` returns that error.
   [[nodiscard]] bool admits(const json::value& item);
   void add(const json::value& item);
-  /// Adds an item that is on `node`, and records whether it is among the nearest. Add the items in order of distance.
+  /// Adds an item to a list that is sorted by distance, and records whether its `node` is among the nearest. Add the
+  /// nearest items first.
   void add_at(const node_ref& node, const json::value& item);
   void add(std::string_view key, const json::value& item);
   void add_unfiltered(std::string_view key, const json::value& item);

@@ -11,7 +11,7 @@
 namespace muster::consul {
 namespace {
 
-/// Users choose the keys of these maps, so a missing key is not an error.
+/// The fields that are maps with user-defined keys. A filter may name a missing key in them without causing an error.
 constexpr auto map_fields =
     std::to_array<std::string_view>({"Meta", "NodeMeta", "ServiceMeta", "TaggedAddresses", "ServiceTaggedAddresses"});
 /// Fields that Consul omits from an answer unless they are set. A filter may still name them, or fields inside them.
@@ -19,7 +19,7 @@ constexpr auto omitted_fields =
     std::to_array<std::string_view>({"Kind", "ServiceKind", "Connect", "ServiceConnect", "Proxy", "ServiceProxy",
                                      "Namespace", "Partition", "PeerName", "Ports", "ServicePorts"});
 
-/// Applies one test to an entry.
+/// Evaluates one condition of a filter, such as `Port == 80`, on one entry of an answer.
 class field_tester {
  public:
   explicit field_tester(const filter_test& test) : test_{test} {}

@@ -28,9 +28,9 @@ class filter {
  public:
   static constexpr std::size_t text_bytes_max = 8192;
   static constexpr std::size_t nesting_max = 32;   ///< the maximum depth of parentheses and `not`
-  static constexpr std::size_t patterns_max = 16;  ///< uses of `matches`
+  static constexpr std::size_t patterns_max = 16;  ///< the maximum number of regular expressions in a filter
 
-  /// Parses a filter. The empty text matches everything. Fails with `invalid_argument`. Any input is safe.
+  /// Parses a filter. The empty text matches everything. Fails with `invalid_argument`. It is safe for untrusted input.
   [[nodiscard]] static result<filter> parse(std::string_view text);
 
   /// Tests one entry. Fails with `invalid_argument` if `entry` lacks a field that the expression names, or if a test

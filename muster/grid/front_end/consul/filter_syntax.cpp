@@ -29,7 +29,7 @@ filter_literal make_literal(std::string text) {
     out.number = static_cast<long double>(*number);
   }
   if (out.number && !std::isfinite(*out.number)) out.number.reset();
-  // These are the spellings of Go's `strconv.ParseBool`.
+  // Accept the same spellings of a boolean as Go's `strconv.ParseBool`.
   if (word == "1" || word == "t" || word == "T" || word == "true" || word == "True" || word == "TRUE") out.truth = true;
   if (word == "0" || word == "f" || word == "F" || word == "false" || word == "False" || word == "FALSE") {
     out.truth = false;
@@ -142,8 +142,8 @@ class filter_parser {
       return inner;
     }
     if (const auto before = rest_; take_word("any") || take_word("all")) {
-      // This is a loop only if a selector and `as` follow. Otherwise backtrack, because the word is a value, as in `all
-      // in Tags`.
+      // `any` or `all` begins a loop only if a selector and `as` follow. Otherwise backtrack, because the word is a
+      // plain value, as in `all in Tags`.
       auto selector = read_operand("a selector");
       if (selector && take_word("as")) {
         return read_loop(trim(before, " \t\r\n").starts_with("any") ? kind::for_any : kind::for_all, *selector, depth);
@@ -216,7 +216,7 @@ class filter_parser {
     if (++pattern_count_ > filter::patterns_max) {
       return fail(errc::invalid_argument, "the filter uses 'matches' more than {} times", filter::patterns_max);
     }
-    // Small, because each waiting query holds its patterns.
+    // The memory limit for one compiled regular expression. It is small, because each blocking query keeps its own.
     constexpr std::int64_t pattern_bytes_max = std::int64_t{256} << 10U;
     re2::RE2::Options options{re2::RE2::Quiet};
     options.set_max_mem(pattern_bytes_max);

@@ -12,7 +12,7 @@ namespace re2 {
 class RE2;  // NOLINT(readability-identifier-naming)
 }
 
-/// The tree of a `filter`, and its parser.
+/// The syntax tree of a filter expression, and its parser.
 namespace muster::consul {
 
 /// A literal in a filter: its text, and its value as a number and as a boolean if it can be read that way.

@@ -13,7 +13,7 @@
 
 namespace muster::consul {
 
-/// The replica or agent that answers.
+/// Identifies the replica or agent that answers a query.
 struct identity {
   std::string name{};
   std::string datacenter{};
@@ -22,12 +22,12 @@ struct identity {
 
 inline constexpr std::string_view own_node = "_agent";
 
-/// What a read asks for.
+/// The parameters with which a read request selects and sorts its results.
 struct selection {
   std::string name{};  ///< the name at the end of the path, such as a service's
   std::vector<std::string> tags{};
   bool wants_passing{false};
-  std::vector<std::string> node_meta{};  ///< each `KEY:VALUE`
+  std::vector<std::string> node_meta{};  ///< the metadata that a node must have, each as `KEY:VALUE`
   std::string filter_text{};
   bool wants_text{false};
   bool wants_servers{false};
@@ -53,8 +53,8 @@ struct written {
   std::vector<std::size_t> nearest_ends{};
 };
 
-/// Which index of the `services::view` covers an answer. With `none`, the answer is not cached and the query does not
-/// block on an index. A `constant` answer never changes.
+/// Selects the change counter (index) of the `services::view` that shows when an answer is out of date. With `none`,
+/// the answer is not cached and the query does not block on an index. A `constant` answer never changes.
 enum class index_scope : std::uint8_t { none, constant, service, catalog, all };
 
 /// How much data an agent needs from a replica in order to answer a query.

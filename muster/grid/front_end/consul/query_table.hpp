@@ -76,8 +76,8 @@ class query_table {
   bool blocks_{true};
   std::uint64_t last_number_{0};
   instant sweep_at_{};
-  /// Watchers of all services are throttled in proportion to the size of their answers, so that they cannot occupy the
-  /// whole thread.
+  /// Until this time, blocking queries that watch all services are not woken. The delay grows with the size of their
+  /// answers, so that they cannot occupy the whole thread.
   instant throttled_until_{};
   bool has_pending_change_{false};
   std::map<std::pair<std::string_view, selection>, cached_answer> cache_;

@@ -8,7 +8,8 @@ namespace muster::consul {
 
 rotating_body::rotating_body(std::string text, std::vector<std::size_t> nearest_ends, std::size_t seed)
     : text_{std::make_shared<const std::string>(std::move(text))}, ends_{std::move(nearest_ends)}, seed_{seed} {
-  // To limit memory, a long list gets only some of its rotations. The next seed chooses others.
+  // Limit the memory for the rotated copies of the body. A long list then gets only some of its rotations, and `seed`
+  // determines which.
   constexpr std::size_t turns_bytes_max = std::size_t{2} << 20U;
   if (ends_.size() > 1) turns_.resize(std::clamp<std::size_t>(turns_bytes_max / text_->size(), 1, ends_.size()));
 }

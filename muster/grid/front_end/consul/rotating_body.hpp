@@ -7,12 +7,12 @@
 
 namespace muster::consul {
 
-/// An answer's body in which the equally near items rotate. This spreads the load, because callers take the first item
-/// of a list that is sorted by distance.
+/// A response body whose nearest items appear in a rotated order on each use. This spreads the load, because callers
+/// take the first item of a list that is sorted by distance.
 class rotating_body {
  public:
   rotating_body() = default;
-  /// `nearest_ends` marks the items that rotate; see `written::nearest_ends`. `seed` chooses the initial rotation.
+  /// `nearest_ends` has the offset in `text` at which each rotating item ends. `seed` chooses the initial rotation.
   rotating_body(std::string text, std::vector<std::size_t> nearest_ends, std::size_t seed);
 
   [[nodiscard]] std::shared_ptr<const std::string> next();

@@ -261,7 +261,8 @@ tl::expected<routed_request, api::response> route(const api::request& asked, std
   if (!read) return refuse(read.error().message, 400);
   out.read = *std::move(read);
   if (out.read.wakes) out.right = api::right::register_services;
-  if (path.starts_with("status/")) out.right = api::right::none;  // clients send no token for these
+  // Require no right for the `status/` routes, because Consul's clients send no token for them.
+  if (path.starts_with("status/")) out.right = api::right::none;
   return out;
 }
 

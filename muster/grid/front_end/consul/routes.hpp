@@ -13,7 +13,7 @@ namespace muster::consul {
 
 inline constexpr std::string_view path_prefix = "/v1/";
 
-/// A request whose path and parameters are understood.
+/// A Consul request that has been matched to its route, with its parameters parsed.
 struct routed_request {
   api::right right{api::right::read};
   std::string token{};  ///< from the query parameter `token`
@@ -21,7 +21,7 @@ struct routed_request {
   /// Builds the edit from the request's body. It is unset for a read.
   std::function<result<catalog::service_edit>(std::string_view body)> edit_from{};
   bool is_reload{false};
-  std::string node_to_forget{};  ///< set for `force-leave`
+  std::string node_to_forget{};  ///< the node that a `force-leave` request removes
 };
 
 /// Matches a request to its route, and checks its parameters. On failure, the error is the HTTP response to send.
@@ -30,11 +30,11 @@ struct routed_request {
 /// The value of the header `Allow` for a target that `route` has refused with 405.
 [[nodiscard]] std::string_view allowed_methods(std::string_view target);
 
-/// Makes the callback for the outcome of an edit.
+/// Returns a callback that converts the outcome of `edit` to Consul's response, and passes that to `done`.
 [[nodiscard]] std::function<void(const result<void>&)> answer_with(api::responder done,
                                                                    const catalog::service_edit& edit);
 [[nodiscard]] api::response refusal_of(const error& cause);
-/// Makes the response for an error of `routed_request::edit_from`.
+/// Makes the response for a request whose body could not be parsed into an edit.
 [[nodiscard]] api::response refusal_of_body(const error& cause);
 /// Turns an error into Consul's form, which is plain text.
 [[nodiscard]] api::response as_plain_text(api::response answer);

@@ -23,7 +23,7 @@ bool is_host_name(std::string_view name) {
   return true;
 }
 
-/// Collects the records of one name that suit one type.
+/// Collects the DNS records of one name that match the query's record type.
 class record_set {
  public:
   explicit record_set(record_type wanted) : wanted_{wanted} {}

@@ -112,7 +112,7 @@ bytes write_sections(const question& asked, const reply& content, const sections
   if (asked.edns_bytes) {
     ldns_pkt_set_edns_udp_size(packet, datagram_bytes_max);
     ldns_pkt_set_edns_extended_rcode(packet, code / 16);
-    ldns_pkt_set_edns_do(packet, asked.accepts_dnssec);  // RFC 3225, section 3
+    ldns_pkt_set_edns_do(packet, asked.accepts_dnssec);  // echo the DNSSEC OK bit (RFC 3225, section 3)
   }
   if (!asked.wire_name.empty()) {
     auto* repeated = add_record(packet, LDNS_SECTION_QUESTION, name_field(asked.wire_name), asked.type);
@@ -123,14 +123,15 @@ bytes write_sections(const question& asked, const reply& content, const sections
   std::size_t size = 0;
   const auto status = ldns_pkt2wire(&wire, packet, &size);
   MUSTER_INVARIANT(status == LDNS_STATUS_OK, "a reply can be written");
-  // Set directly, because ldns's enum lacks most opcodes.
+  // Write the opcode directly into the encoded header, because ldns's enum lacks most opcodes.
   wire[2] |= static_cast<std::uint8_t>(asked.opcode << LDNS_OPCODE_SHIFT);
   bytes out{wire, wire + size};
   std::free(wire);
   return out;
 }
 
-/// Adds answers to `chosen`, whose message has `size` bytes without them. Returns the new size.
+/// Adds as many answer records to `chosen` as the limits allow. `size` is the message's size in bytes before that.
+/// Returns the new size.
 std::size_t select_answers(sections& chosen, std::size_t size, const reply& content, const reply_limits& limits,
                            std::size_t first) {
   const auto& all = content.answers;
@@ -164,7 +165,8 @@ question read_question(byte_view query) {
                .opcode = static_cast<std::uint8_t>(LDNS_OPCODE_WIRE(query.data())),
                .wants_recursion = LDNS_RD_WIRE(query.data()) != 0};
   if (out.opcode != LDNS_PACKET_QUERY) return {response_code::not_implemented, out.opcode};
-  // Reject a query that has more than one question and one EDNS record, before ldns parses it.
+  // Check the record counts before ldns parses the query. It must have exactly one question, and no other record but
+  // one for EDNS.
   const auto* header = query.data();
   if (LDNS_QDCOUNT(header) != 1 || LDNS_ANCOUNT(header) + LDNS_NSCOUNT(header) != 0 || LDNS_ARCOUNT(header) > 1) {
     return out;

@@ -58,13 +58,13 @@ struct reply {
   std::vector<record> answers{};
   std::uint32_t ttl_s{0};
 
-  /// If this is true, all answers are CNAME records.
+  /// Whether the name is an alias, in which case all answers are CNAME records.
   [[nodiscard]] bool is_alias() const { return !answers.empty() && answers.front().type == record_type::cname; }
 
   friend bool operator==(const reply&, const reply&) = default;
 };
 
-/// How much of a reply is written.
+/// The limits on the size and the number of records of a DNS reply.
 struct reply_limits {
   std::size_t bytes_max{plain_datagram_bytes};
   /// Answers beyond these two limits are omitted without setting the truncation bit. The first answer is exempt.
@@ -72,7 +72,7 @@ struct reply_limits {
   std::size_t selection_answers_max{std::numeric_limits<std::size_t>::max()};
 };
 
-/// Parses a query, which must be at least `header_bytes` long. Any content is safe.
+/// Parses a query, which must be at least `header_bytes` long. It is safe for untrusted input.
 [[nodiscard]] question read_question(byte_view query);
 
 /// Encodes a reply. It takes the answers starting at index `first`, and wraps around. It takes only one CNAME record,

@@ -123,7 +123,7 @@ lookups responder::find_lookups(const question& asked, const services::view& vie
 void responder::forget_unused(instant now) {
   if (now < sweep_at_) return;
   sweep_at_ = now + sweep_interval;
-  queries_.clear();  // cached queries point into `kept_`
+  queries_.clear();  // clear these too, because they point to the cached replies
   std::erase_if(kept_, [](const auto& entry) { return !entry.second.is_used; });
   for (auto& [key, kept] : kept_) kept.is_used = false;
 }
@@ -216,9 +216,9 @@ bytes responder::follow_aliases(const question& asked, const reply& start, const
   return write_reply(asked, {response_code::server_failure});  // too many aliases, most likely a CNAME loop
 }
 
-/// Chooses the first record of a partial SRV answer. HAProxy drops a server as soon as its record is missing, and needs
-/// further queries for the next one's address. So a sender's selection rotates slowly, and starts at the same record on
-/// all replicas.
+/// Chooses the first record of an SRV answer that has room for only some instances. For each sender, the choice rotates
+/// slowly and starts at the same record on all replicas. This is for HAProxy, which drops a server as soon as its
+/// record is missing, and needs further queries to resolve the replacement.
 std::size_t responder::first_for_sender(kept_reply& kept, const config::ip_address& sender) {
   constexpr std::size_t queries_per_step = 16;
   constexpr std::size_t sender_bytes = 64;

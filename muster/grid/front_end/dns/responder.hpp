@@ -24,13 +24,13 @@ enum class carrier : std::uint8_t { udp, tcp };
 struct lookups {
   std::set<std::string> services{};
   std::set<std::string> nodes{};
-  /// on-demand services that must start before the answer has an instance.
+  /// The on-demand services that must be started before the answer can list an instance.
   std::set<muster::services::wake_request> asleep{};
 
   friend bool operator==(const lookups&, const lookups&) = default;
 };
 
-/// Makes a SERVFAIL reply, or no bytes if the input is not a query. Any input is safe, on any thread.
+/// Makes a SERVFAIL reply, or no bytes if the input is not a query. It is thread-safe, and safe for untrusted input.
 [[nodiscard]] bytes server_failure(byte_view query);
 
 /// Whether the reply says that its name, or the target of its alias, does not exist or has no such records.
@@ -44,7 +44,7 @@ class responder {
   responder(config::service_settings settings, std::uint64_t seed) : settings_{std::move(settings)}, random_{seed} {}
 
   /// Returns the reply to a query. `view` is null while the replica does not serve. Returns no bytes if the input is
-  /// not a query. Any input is safe.
+  /// not a query. It is safe for untrusted input.
   [[nodiscard]] bytes answer(byte_view query, const config::ip_address& sender, carrier over,
                              const services::view* view);
 
@@ -56,26 +56,28 @@ class responder {
   [[nodiscard]] const lookups& lookups_of(byte_view query, const config::ip_address& sender,
                                           const services::view& view);
 
-  /// Call it before each query. Once a minute, it drops the replies that no query has used since the last time.
+  /// Once a minute, evicts the cached replies that no query has used since the previous eviction. Call it before each
+  /// query.
   void forget_unused(instant now);
   [[nodiscard]] std::size_t kept_count() const noexcept { return kept_.size() + queries_.size(); }
 
  private:
-  /// A cached reply. Encoding a reply costs far more than sending it.
+  /// A cached reply. Replies are cached because encoding one costs far more than sending it.
   struct kept_reply {
     zone_name name{};
-    /// The service's index and the catalog's, when `content` was built.
+    /// The change counters of the service and of the catalog when `content` was built, to detect an outdated reply.
     std::pair<std::uint64_t, std::uint64_t> indexes{};
     reply content{};
     std::vector<bytes> by_first{};  ///< the encoded reply for each rotation of the answers; built on demand
-    std::map<config::ip_address, std::size_t> progress_by_sender{};  ///< see `first_for_sender`
-    bool is_used{false};                                             ///< since the last sweep
+    std::map<config::ip_address, std::size_t> progress_by_sender{};  ///< each client's position in the SRV rotation
+    bool is_used{false};  ///< Whether a query has used this reply since `forget_unused` last evicted replies.
   };
 
-  /// A cached parsed query, keyed by its bytes without the id. Parsing a query costs more than answering it.
+  /// A cached parsed query, keyed by its bytes without the id. It is cached because parsing a query costs more than
+  /// answering it.
   struct kept_query {
     question asked{};
-    std::array<kept_reply*, 2> replies{};       ///< by `carrier`; null until it is needed
+    std::array<kept_reply*, 2> replies{};       ///< the cached replies for UDP and TCP; null until needed
     std::optional<std::uint64_t> view_index{};  ///< the index of the view from which `reads` was computed
     lookups reads{};
   };

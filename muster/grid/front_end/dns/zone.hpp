@@ -13,10 +13,10 @@ namespace muster::dns {
 
 struct zone_name {
   enum class kind : std::uint8_t {
-    foreign,  ///< outside the zones
+    foreign,  ///< the name is outside Muster's DNS zones
     missing,
     apex,
-    branch,  ///< it has no records, but names below it do
+    branch,  ///< the name has no records, but its subdomains do
     address,
     service,
     node,
@@ -24,7 +24,7 @@ struct zone_name {
   };
   kind meaning{kind::foreign};
   std::string domain{};
-  std::string prefix{};  ///< what stands before `.service`, `.near` or `.node`
+  std::string prefix{};  ///< the labels before `.service`, `.near` or `.node`
   config::ip_address address{};
   std::string port{};  ///< a named port, or empty for the default port
   bool wants_nearest{false};
@@ -49,12 +49,13 @@ struct service_choice {
 /// outline (name and tags) is known.
 [[nodiscard]] std::vector<std::string_view> service_names_in(std::string_view prefix, const services::view& view);
 
-/// Whether longer names of services end in `prefix`. If so, `prefix` must count as existing even without records,
-/// because NXDOMAIN would deny those names too (RFC 8020). The time is linear in the number of services.
+/// Whether any service has a DNS name that is a subdomain of `prefix`. If so, `prefix` must count as existing even
+/// without records, because NXDOMAIN would deny its subdomains too (RFC 8020). The time is linear in the number of
+/// services.
 [[nodiscard]] bool has_services_below(std::string_view prefix, const services::view& view);
 [[nodiscard]] bool has_nodes_below(std::string_view prefix, const services::view& view);
 
-/// Whether `name` is `parent` with more labels before it. Ignores the case of `name`.
+/// Whether `name` is a subdomain of `parent`. Ignores the case of `name`.
 [[nodiscard]] bool is_below(std::string_view name, std::string_view parent);
 
 /// The name that stands for an address in an SRV record, such as `7f000001.addr.dc1.consul`.

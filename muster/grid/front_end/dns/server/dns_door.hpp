@@ -20,7 +20,8 @@ class dns_front_end {
   using lookup_source = std::function<const lookups&(const services::view&)>;
   /// Both of the front end's threads call these functions. They must not block.
   struct ports {
-    /// Returns a view that covers these names, or null if one is being fetched. Fails if none can be fetched.
+    /// Returns a view that has the services and nodes that a query needs, or null if one is being fetched. Fails if
+    /// none can be fetched.
     std::function<result<std::shared_ptr<const services::view>>(const lookup_source&)> view_for;
     std::function<void(const services::wake_request&)> start_service;
     /// Whether the data may be stale. If so, a negative answer becomes SERVFAIL, so that the resolver asks another

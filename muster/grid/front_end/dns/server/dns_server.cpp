@@ -87,7 +87,7 @@ class dns_dispatcher {
 
 class dns_stream;
 
-/// What the connections of a server share.
+/// The state that all TCP connections of a DNS server share.
 struct stream_pool {
   std::set<dns_stream*> open;
   /// The sockets for the next process; set once a reload begins. Each connection moves its socket here when it is idle.
@@ -223,7 +223,8 @@ class asio_dns_server final : public dns_server {
     if (streams_.handed_over) return;
     acceptor_.async_accept([this](error_code failure, tcp::socket socket) {
       if (failure && !streams_.handed_over) {
-        retry_timer_.expires_after(std::chrono::milliseconds{100});  // most likely no file descriptor is free
+        // Pause before accepting again, because the process has most likely run out of file descriptors.
+        retry_timer_.expires_after(std::chrono::milliseconds{100});
         return retry_timer_.async_wait([this](error_code) { accept(); });
       }
       start_stream(std::move(socket));
