@@ -200,7 +200,7 @@ class LoginTest(LocatorTest):
 
         for first, second in (("ssl", "ssl"), ("ssl", "tcp"), ("tcp", "ssl")):
             locator = offer(first, "Locator", Decoy(offer(second, "Registry", impostor)))
-            self.assertIn("no login is sent to 127.0.0.1", log_in(locator).stderr)
+            self.assertIn("the login credentials were not sent to 127.0.0.1", log_in(locator).stderr)
         self.assertEqual(impostor.passwords, [])
         log_in(locator, "--Muster.Tls.RequireRoles=0")
         self.assertEqual(impostor.passwords, [self.master.token])

@@ -86,7 +86,7 @@ class AccidentTest(SetUpTest):
     def test_a_refused_registration_is_a_problem_and_its_server_returns_when_that_is_mended(self):
         self.use_certificates()
         self.begin_move()
-        self.wait_status("IceGrid refuses the registrations that this replica passes on")
+        self.wait_status("this replica cannot forward registrations to IceGrid")
         self.master.wait_log("icegrid_move_hindered")
         self.grid.admin(self.stock).enableServer("member-node1", False)
         self.grid.admin(self.stock).stopServer("member-node1")
@@ -140,7 +140,7 @@ class AccidentTest(SetUpTest):
         self.grid.import_data()
         self.grid.give_stock_master_another_port()
         self.grid.start_master(**{LOCATOR_PROPERTY: self.grid.locator_of(self.grid.stock_slave)})
-        self.wait_status("leads to a stock slave")
+        self.wait_status("leads to an IceGrid slave")
 
     def test_routers_cannot_keep_a_second_master_of_sessions_unnoticed(self):
         line = "IceGrid.Registry.SessionManager.Endpoints="
@@ -149,7 +149,7 @@ class AccidentTest(SetUpTest):
         warnings = self.grid.import_data()
         self.grid.give_stock_master_another_port()
         self.grid.start_master()
-        self.wait_status(f"restart it with {line}")
+        self.wait_status(f"restart the IceGrid master with {line}")
         self.grid.follow_advice(warnings)
         self.stock.stop()
         self.stock.start()

@@ -114,7 +114,7 @@ class RoleTest(NodeTest):
     def assert_slave_refused(self, identity, sentence):
         self.master.start(**self.identity("Master", "server"))
         slave = self.grid.add("b").start(wait=False, **identity)
-        self.master.wait_log(f"requires a server's certificate of replica 'b', but {sentence}")
+        self.master.wait_log(f"requires a certificate with the role 'server' from replica 'b', but {sentence}")
         slave.wait_log(sentence)
         self.assertFalse(slave.accepts_clients(), "the slave got a copy")
 
@@ -148,7 +148,7 @@ class RoleTest(NodeTest):
         self.master.start(**self.identity("Master", "server"))
         node = self.grid.add_node("node1").start(wait=False, **identity)
         for member in (self.master, node):
-            member.wait_log(f"certificate of node 'node1', but {sentence}")
+            member.wait_log(f"'agent' or 'server' from node 'node1', but {sentence}")
         self.assertEqual(self.admin.getAllNodeNames(), [])
 
     def test_a_node_opens_its_session_only_under_its_own_name(self):
@@ -168,7 +168,7 @@ class RoleTest(NodeTest):
                           **{"IceGrid.Registry.Internal.Endpoints": f"tcp -h 127.0.0.1 -p {self.master.internal_port}"})
         self.grid.add_node("node1").start(wait=False, **self.identity("node1", "agent", checks=False),
                                           IceGrid__Node__Endpoints="tcp -h 127.0.0.1")
-        self.master.wait_log("certificate of node 'node1', but the connection does not use TLS")
+        self.master.wait_log("'agent' or 'server' from node 'node1', but the connection does not use TLS")
 
 
 class TokenTest(NodeTest):

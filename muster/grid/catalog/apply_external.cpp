@@ -81,7 +81,10 @@ result<host_listing> edited(const stored_host* existing, const register_external
 result<void> check_listing(const host_listing& listing) {
   if (auto valid = check_rules(listing.host); !valid) return valid;
   if (listing.instances.size() > external_instances_max) {
-    return fail(errc::limit_exceeded, "a node without an agent may have at most {} instances", external_instances_max);
+    return fail(errc::limit_exceeded,
+                "the registration at node '{}' was rejected, because a node without an agent may have at most {} "
+                "instances; deregister some, or use another node",
+                listing.host.name, external_instances_max);
   }
   for (const auto& record : listing.instances) {
     if (auto valid = check_rules(record); !valid) return valid;
@@ -99,14 +102,18 @@ result<void> apply_external(service_tables& stored, const register_external& edi
   const bool is_proposal = context.origin == change_origin::proposal;
   if (auto valid = is_proposal ? check_listing(*listing) : result<void>{}; !valid) return valid;
   if (is_proposal && existing == nullptr && stored.external_hosts.size() >= external_hosts_max) {
-    return fail(errc::limit_exceeded, "a grid holds at most {} nodes without an agent", external_hosts_max);
+    return fail(
+        errc::limit_exceeded,
+        "node '{}' was not registered, because a grid holds at most {} nodes without an agent; deregister unused nodes",
+        edit.host.name, external_hosts_max);
   }
   const stored_host entry{hosted_of(*std::move(listing)), existing != nullptr ? existing->row_key : context.serial};
   auto written = row_of(entry);
   if (is_proposal && written.value.value_or(bytes{}).size() > external_row_bytes_max) {
     return fail(errc::limit_exceeded,
-                "a node without an agent may have at most {} bytes of instances, checks and metadata",
-                external_row_bytes_max);
+                "the registration at node '{}' was rejected, because a node without an agent may have at most {} bytes "
+                "of instances, checks and metadata; shorten them, or spread the instances over more nodes",
+                edit.host.name, external_row_bytes_max);
   }
   rows.push_back(std::move(written));
   stored.external_hosts.put(edit.host.name, entry);

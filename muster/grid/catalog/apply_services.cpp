@@ -154,7 +154,8 @@ struct service_applier {
   static result<void> refuse_instance(std::string_view id) {
     if (id.empty()) {
       return fail(errc::invalid_argument,
-                  "only an agent supports checks and maintenance for a whole node; name a service with ServiceID");
+                  "only an agent supports checks and maintenance for a whole node; send the request to an agent, or "
+                  "name a service with ServiceID");
     }
     return fail(errc::not_found, "no instance is registered with the id '{}'", id);
   }
@@ -172,7 +173,9 @@ struct service_applier {
       const bool is_at_agent = kept_by == keeper::agent;
       const auto limit = is_at_agent ? agent_instances_max : instances_max;
       if (existing == nullptr && stored.instances.size() >= limit) {
-        return fail(errc::limit_exceeded, "{} holds at most {} registered instances",
+        return fail(errc::limit_exceeded,
+                    "the registration was rejected, because {} holds at most {} registered instances; deregister "
+                    "unused instances",
                     is_at_agent ? "an agent" : "a grid", limit);
       }
     }

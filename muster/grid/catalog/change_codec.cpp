@@ -225,7 +225,7 @@ result<change> decode(byte_view input) {
                 version, format_version);
   }
   const auto kind_number = in.octet();
-  if (input.size() < 2) return fail(errc::corrupt, "an encoded change is truncated: it ends before its kind");
+  if (input.size() < 2) return fail(errc::corrupt, "an encoded change is truncated: its two-byte header is incomplete");
   auto decoded = read_change(static_cast<kind>(kind_number), in);
   if (!decoded) {
     return fail(errc::incompatible, "a change is of kind {}, which this version does not support; upgrade Muster",

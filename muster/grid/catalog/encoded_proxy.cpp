@@ -109,7 +109,9 @@ result<proxy_view> parse_front(byte_view& input) {
 result<proxy_view> parse(byte_view input) {
   byte_view rest = input;
   auto view = parse_front(rest);
-  if (view && !rest.empty()) return fail(errc::corrupt, "an encoded proxy has {} bytes too many", rest.size());
+  if (view && !rest.empty()) {
+    return fail(errc::corrupt, "cannot decode a proxy: the input has {} bytes too many", rest.size());
+  }
   return view;
 }
 

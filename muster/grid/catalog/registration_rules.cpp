@@ -37,7 +37,9 @@ result<void> check_request(const check_definition& check) {
         errc::invalid_argument,
         "an HTTP check needs a URL such as http://10.0.0.1:8080/health, and a TCP or gRPC check needs HOST:PORT");
   }
-  if (!is_word_with("", check.method)) return fail(errc::invalid_argument, "a check's method must be one word");
+  if (!is_word_with("", check.method)) {
+    return fail(errc::invalid_argument, "a check's method must be one word, such as GET or POST");
+  }
   std::size_t total = check.method.size() + check.body.size();
   for (const auto& header : check.headers) {
     if (auto valid = check_line("a check's header", header, request_bytes_max); !valid) return valid;
@@ -52,7 +54,8 @@ result<void> check_one(const service_check& whole, std::string_view instance_id)
   const bool is_maintenance = check.kind == check_kind::maintenance;
   const bool is_reserved = check.id.starts_with(maintenance_prefix) || check.id == maintenance_id_of(instance_id);
   if (is_maintenance ? check.id != maintenance_id_of(instance_id) : check.id.empty() || is_reserved) {
-    return fail(errc::invalid_argument, "a check needs an id, and ids such as {}ID are reserved for maintenance",
+    return fail(errc::invalid_argument,
+                "a check's id is missing or reserved: ids such as {}ID are reserved for maintenance",
                 maintenance_prefix);
   }
   if (auto valid = check_line("a check's id", check.id, check_name_bytes_max); !valid) return valid;
@@ -78,7 +81,8 @@ result<void> check_one(const service_check& whole, std::string_view instance_id)
 
 result<void> check_tagged_address(const std::string& tag, const std::string& address, std::size_t count) {
   if (count > tagged_addresses_max) {
-    return fail(errc::invalid_argument, "there may be at most {} tagged addresses", tagged_addresses_max);
+    return fail(errc::invalid_argument, "the registration has {} tagged addresses, but at most {} are allowed", count,
+                tagged_addresses_max);
   }
   if (auto valid = check_line("the tag of an address", tag, service_name_bytes_max); !valid) return valid;
   return check_line("a tagged address", address, service_name_bytes_max);
@@ -89,12 +93,13 @@ result<void> check_all(const std::vector<service_check>& checks, std::string_vie
   std::size_t count = 0;
   for (const auto& check : checks) {
     if (check.definition.kind != check_kind::maintenance && ++count > count_max) {
-      return fail(errc::invalid_argument, "{} may have at most {} checks",
+      return fail(errc::invalid_argument, "too many health checks: {} may have at most {} checks",
                   instance_id.empty() ? "a node" : "an instance", count_max);
     }
     if (auto valid = check_one(check, instance_id); !valid) return valid;
     if (!ids.insert(check.definition.id).second) {
-      return fail(errc::invalid_argument, "two checks have the id '{}'", check.definition.id);
+      return fail(errc::invalid_argument, "two checks have the id '{}'; give each check its own id",
+                  check.definition.id);
     }
   }
   return {};
@@ -107,7 +112,9 @@ result<void> check_rules(const registration& wanted) {
   if (wanted.instance.id.empty() || wanted.address().empty() || !is_word_with(".:-_", wanted.caller)) {
     return fail(errc::invalid_argument, "an instance needs an id and an address");
   }
-  if (wanted.passing_weight == 0) return fail(errc::invalid_argument, "the passing weight must be at least 1");
+  if (wanted.passing_weight == 0) {
+    return fail(errc::invalid_argument, "an instance's passing weight must be at least 1");
+  }
   for (const auto& [tag, tagged] : wanted.tagged_addresses) {
     if (auto valid = check_tagged_address(tag, tagged.address, wanted.tagged_addresses.size()); !valid) return valid;
   }

@@ -74,7 +74,7 @@ result<std::shared_ptr<const rollout>> decode_rollout(byte_view input) {
   while (!in.failed() && !in.at_end()) out.steps.push_back({std::string{in.string()}, in.u8() != 0});
   if (auto finished = in.finish("a rollout"); !finished) return fail(finished.error());
   if (out.switched > out.steps.size()) {
-    return fail(errc::corrupt, "a stored rollout is corrupt: it has more switched servers than steps");
+    return fail(errc::corrupt, "a stored rollout is corrupt: it counts more updated servers than it has steps");
   }
   return std::make_shared<const rollout>(std::move(out));
 }
@@ -116,7 +116,7 @@ result<void> check_can_roll(const descriptor::contents& before, const descriptor
     if (found == new_holders.end() || found->second == holder) continue;
     return fail(errc::conflict,
                 "this update cannot roll out one server at a time, because {} moves from {} to {}; use `muster app "
-                "sync` without --rolling",
+                "sync` without --rolling, which updates all affected servers at once",
                 name, holder, found->second);
   }
   return {};

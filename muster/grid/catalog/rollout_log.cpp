@@ -142,7 +142,7 @@ bytes encode(const rollout_record& record) {
 }
 
 result<std::shared_ptr<const rollout_record>> decode_rollout_record(byte_view input) {
-  if (input.empty()) return fail(errc::corrupt, "the record of a rollout is empty");
+  if (input.empty()) return fail(errc::corrupt, "the record of a rollout is corrupt: it is empty");
   if (input.front() != rollout_record_format) {
     return fail(errc::incompatible,
                 "the record of a rollout has format {}, but this version supports only format {}; upgrade Muster",
@@ -154,7 +154,8 @@ result<std::shared_ptr<const rollout_record>> decode_rollout_record(byte_view in
   if (auto finished = in.finish("the record of a rollout"); !finished) return fail(finished.error());
   if (out.switched > out.steps.size() || out.applications.empty()) {
     return fail(errc::corrupt,
-                "the record of a rollout is corrupt: it has more switched servers than steps, or no application");
+                "the record of a rollout is corrupt: it counts more updated servers than it has steps, or names no "
+                "application");
   }
   return std::make_shared<const rollout_record>(std::move(out));
 }

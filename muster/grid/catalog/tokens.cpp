@@ -41,12 +41,19 @@ result<void> check_token(const access_token& token) {
 result<void> apply_token(token_map& stored, const put_token& change, std::uint64_t serial, std::vector<row>& rows) {
   const auto& token = change.token;
   if (auto valid = check_token(token); !valid) return valid;
-  if (stored.get(token.hash) != nullptr || find_token_named(stored, token.name) != nullptr) {
+  if (find_token_named(stored, token.name) != nullptr) {
     return fail(errc::already_exists, "a token named '{}' exists already", token.name);
   }
+  if (const auto* other = stored.get(token.hash)) {
+    return fail(errc::already_exists,
+                "token '{}' was not added, because it has the same hash as token '{}'; give each token its own secret",
+                token.name, other->content.name);
+  }
   if (stored.size() >= tokens_max) {
-    return fail(errc::limit_exceeded, "a grid holds at most {} tokens; remove unused ones with `muster token remove`",
-                tokens_max);
+    return fail(errc::limit_exceeded,
+                "token '{}' was not added, because a grid holds at most {} tokens; remove unused ones with `muster "
+                "token remove`",
+                token.name, tokens_max);
   }
   const stored_token entry{token, serial};
   rows.push_back(row_of(entry));

@@ -107,10 +107,10 @@ result<void> check_role(const Ice::ConnectionPtr& connection, peer_kind kind,
                         std::optional<std::string_view> claimed_name) {
   const bool is_replica = kind == peer_kind::replica;
   const auto refuse = [&](const std::string& reason) {
-    return fail(errc::permission_denied, "Muster.Tls.RequireRoles requires {} certificate of {}, but {}",
-                is_replica ? "a server's" : "an agent's or a server's",
-                claimed_name ? fmt::format("{} '{}'", is_replica ? "replica" : "node", *claimed_name) : "a replica",
-                reason);
+    return fail(
+        errc::permission_denied, "Muster.Tls.RequireRoles requires a certificate with the role {} from {}, but {}",
+        is_replica ? "'server'" : "'agent' or 'server'",
+        claimed_name ? fmt::format("{} '{}'", is_replica ? "replica" : "node", *claimed_name) : "a replica", reason);
   };
   const auto certificate = received_certificate(connection);
   if (!certificate) return refuse(certificate.error().message);

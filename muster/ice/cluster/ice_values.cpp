@@ -204,7 +204,9 @@ void read_graph(reader& from, void* value, ice_read_function read) {
   if (from.failed() || !has_unknown_class) return;
   // Read the value again, now letting Ice skip unknown classes, which may come from a newer version of the program.
   // First limit the number of instances without a type name, because Ice recurses through them unseen by `counter`.
-  if (count_nameless_instances(content) > instances_max) return from.set_failed("a Slice value has too many instances");
+  if (count_nameless_instances(content) > instances_max) {
+    return from.set_failed("a Slice value has too many class instances");
+  }
   counter->restart();
   read_with_ice(from, content, read_all);
 }

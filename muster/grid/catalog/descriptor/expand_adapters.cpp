@@ -14,7 +14,9 @@ namespace {
 
 void warn_if_quotes_needed(const descriptor_scope& scope, std::string_view id) {
   if (id.find_first_of(" \t\r\n:@\"'\\") == std::string_view::npos) return;
-  scope.warn(fmt::format("a proxy string must quote or escape the id {}", quote_value(id)));
+  scope.warn(
+      fmt::format("clients must quote or escape the id {} in proxy strings, because it contains a special character",
+                  quote_value(id)));
 }
 
 [[nodiscard]] std::string expand_proxy_options(const descriptor_scope& scope, std::string_view text) {

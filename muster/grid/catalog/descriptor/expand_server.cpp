@@ -38,7 +38,9 @@ constexpr std::size_t directory_name_bytes_max = 230;
                                                        const IceGrid::DbEnvDescriptor& database) {
   const auto name = expand_directory_name(owner_scope, database.name, "dbenv name");
   const descriptor_scope scope{owner_scope, "dbenv", name};
-  scope.warn("Ice 3.8 has no dbenv; the server still gets its directory and its property");
+  scope.warn(
+      "<dbenv> was removed in Ice 3.8, but Muster still gives the server the database's directory and the property "
+      "that names it");
   return {name, scope.description(database.description), scope.text(database.dbHome, "home"),
           scope.properties(database.properties)};
 }
@@ -94,7 +96,8 @@ class server_expansion {
     }
     if (box) expand_services(*box);
     for (const auto& [service, unused] : service_properties_) {
-      scope_.refuse(fmt::format("there are properties for the service {}, but no such service", quote_value(service)));
+      scope_.refuse(fmt::format("properties are set for the service {}, but the server has no such service",
+                                quote_value(service)));
     }
     return std::move(out_);
   }
@@ -231,7 +234,11 @@ IceGrid::DistributionDescriptor expand_distribution(const descriptor_scope& scop
                                                     const IceGrid::DistributionDescriptor& distribution) {
   IceGrid::DistributionDescriptor out{scope.text(distribution.icepatch, "icepatch"),
                                       scope.texts(distribution.directories, "directory")};
-  if (!out.icepatch.empty()) scope.warn("`distrib' is kept, but files are not distributed: put them on the nodes");
+  if (!out.icepatch.empty()) {
+    scope.warn(
+        "Muster does not support IcePatch2, so the files of `distrib' are not distributed; copy them to the nodes "
+        "yourself");
+  }
   return out;
 }
 

@@ -207,7 +207,9 @@ result<std::shared_ptr<IceGrid::ServerDescriptor>> resolved_descriptor(const ser
   const auto* box = dynamic_cast<const IceGrid::IceBoxDescriptor*>(entry.server.get());
   auto server = box != nullptr ? pass.resolved_copy(*box) : pass.resolved_copy(*entry.server);
   if (pass.is_within_budget()) return server;
-  return fail(errc::invalid_argument, "application {}: node {}: server {}: the node's variables add more than {} MiB",
+  return fail(errc::invalid_argument,
+              "application {}: node {}: server {}: the server's descriptor is too large, because the node's variables "
+              "add more than {} MiB",
               quote_value(entry.application), quote_value(entry.node), quote_value(entry.id), server_bytes_max >> 20U);
 }
 

@@ -92,7 +92,8 @@ TEST(plan, is_refused_if_the_server_is_invalid_or_expands_too_much) {
   const auto server = sample::server("s");
   server->options.assign(100, "${node.os}");
   EXPECT_EQ(make_plan(entry_for(server), {.os = std::string(100'000, 'x')}).error().message,
-            "application `app': node `n': server `s': the node's variables add more than 4 MiB");
+            "application `app': node `n': server `s': the server's descriptor is too large, because the node's "
+            "variables add more than 4 MiB");
 }
 
 }  // namespace

@@ -36,7 +36,8 @@ port_names split_port_names(std::string_view list) {
 result<void> check_port_names(const port_names& names) {
   constexpr std::size_t names_max = 16;
   if (names.size() > names_max) {
-    return fail(errc::invalid_argument, "a server may have at most {} named ports", names_max);
+    return fail(errc::invalid_argument, "a server may have at most {} named ports, but this one has {}", names_max,
+                names.size());
   }
   std::set<std::string> variables{port_variable(default_port_name)};
   for (const auto& name : names) {

@@ -68,8 +68,9 @@ Ice::Identity admin_access::add_iterator(const registry::process_name& process, 
   const std::lock_guard lock{mutex_};
   if (is_closed_) throw Ice::ObjectNotExistException{__FILE__, __LINE__};
   if (iterators_.size() == iterators_max) {
-    throw IceGrid::FileNotAvailableException{
-        fmt::format("this session already has {} open files; destroy one of their iterators", iterators_max)};
+    throw IceGrid::FileNotAvailableException{fmt::format(
+        "cannot open another file, because this session already has {} open files; destroy a FileIterator first",
+        iterators_max)};
   }
   adapter_->add(std::make_shared<owned_object>(owner_, iterator, on_request_), id);
   iterators_.insert(id);

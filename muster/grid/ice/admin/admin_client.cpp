@@ -176,7 +176,9 @@ result<admin_client> admin_client::log_in(const Ice::CommunicatorPtr& communicat
   const std::string peer = replica.empty() ? default_peer : fmt::format("the replica '{}'", replica);
   const auto locator = communicator->getDefaultLocator();
   if (!locator) {
-    return fail(errc::invalid_argument, "Ice.Default.Locator is not set; set it as for any client of the registry");
+    return fail(errc::invalid_argument,
+                "Ice.Default.Locator is not set; set it to the registry's locator, such as 'INSTANCE/Locator:tcp -h "
+                "HOST -p 4061'");
   }
   registry_finder finder{where};
   const auto fail_as_missing = [&](std::string_view reason) {

@@ -47,7 +47,9 @@ void file_iterator::readAsync(int size, std::function<void(bool, const Ice::Stri
     return refuse(
         fmt::format("cannot read {} bytes; the size must be at least {}", size, node_protocol::chunk_bytes_min));
   }
-  if (is_reading_.exchange(true)) return refuse("this iterator is still reading; wait for the answer to each read");
+  if (is_reading_.exchange(true)) {
+    return refuse("this iterator is still reading; wait for the previous read to return before you call read again");
+  }
   next_read_.bytes_max = chunk_bytes_for(size);
   auto answer = [self = shared_from_this(), response = std::move(response),
                  refuse](const registry::admin_result<node_protocol::file_chunk>& chunk) {

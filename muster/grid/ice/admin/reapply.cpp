@@ -37,8 +37,9 @@ class change_applier {
                   "it; that program must repeat it");
     }
     if (std::holds_alternative<catalog::put_token>(change) || std::holds_alternative<catalog::remove_token>(change)) {
-      return fail(errc::unsupported,
-                  "tokens cannot be changed through IceGrid's interface; apply this change with --agent");
+      return fail(
+          errc::unsupported,
+          "tokens cannot be changed through IceGrid's interface; apply this change through an agent, with --agent");
     }
     try {
       std::string old_proxy = replaced_proxy(change);

@@ -105,7 +105,7 @@ void routed_session::handle_ping_outcome(const std::string& failure) {
   if (failure.empty() || has_ended_) return;
   // Try once more: perhaps the first ping failed just because it used an old connection that had broken.
   if (!has_missed_before) return ping();
-  give_up(event{severity::warning, "router_lost"}, "the router does not confirm the session: " + failure);
+  give_up(event{severity::warning, "router_lost"}, "two pings of the session at the router have failed: " + failure);
 }
 
 void routed_session::give_up(event warning, const std::string& reason) {

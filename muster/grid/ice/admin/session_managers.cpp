@@ -82,7 +82,8 @@ result<std::string> subject_in(const Glacier2::SSLInfo& info) {
   try {
     return static_cast<std::string>(IceSSL::Certificate::decode(info.certs.front())->getSubjectDN());
   } catch (const IceUtil::Exception&) {
-    return fail(errc::invalid_argument, "the client's certificate, as passed on by the router, cannot be read");
+    return fail(errc::invalid_argument,
+                "the client's certificate, as passed on by the Glacier2 router, cannot be read");
   }
 }
 

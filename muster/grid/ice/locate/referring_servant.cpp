@@ -83,10 +83,9 @@ class referred_lookup : public std::enable_shared_from_this<referred_lookup> {
   void fail_and_disconnect() {
     // Close the connection, or the client's retry would reuse it. Ice sends the reply before it closes.
     if (current_.con) current_.con->close(Ice::ConnectionClose::Gracefully);
-    fail_dispatch(
-        *pending_,
-        {errc::unavailable,
-         "this replica is outdated, and cannot tell whether the object or adapter exists; ask another replica"});
+    fail_dispatch(*pending_, {errc::unavailable,
+                              "this replica is outdated (it may be missing changes), and cannot tell whether the "
+                              "object or adapter exists; ask another replica"});
   }
 
   const Ice::Current current_;

@@ -91,7 +91,10 @@ old_grid::answer_done icegrid_bridge::with_cache(const bytes& params, const answ
 void icegrid_bridge::send(std::uint64_t id, const request& asked) {
   const auto on_failure = [this, id, object = asked.object,
                            operation = asked.operation](const std::exception_ptr& failure) {
-    if (failure) note_refusal(fmt::format("IceGrid has refused {}: {}", operation, to_text(failure)));
+    if (failure) {
+      note_refusal(fmt::format("the call '{}' that this replica forwarded to IceGrid has failed: {}", operation,
+                               to_text(failure)));
+    }
     // Registrations use a separate port, so their failure does not mean that lookups fail.
     if (object != "LocatorRegistry") {
       strand_.post([this] { silent_since_ = std::min(silent_since_, strand_.now() - doubt_time); });
@@ -139,7 +142,7 @@ void icegrid_bridge::ping() {
       {"MusterReplica", locator_->ice_getIdentity().category},
       [note](const std::shared_ptr<Ice::ObjectPrx>&) {
         note(/*is_muster=*/true,
-             "Muster.Registry.IceGrid.Locator leads to Muster instead of IceGrid; set it to the stock master's new "
+             "Muster.Registry.IceGrid.Locator leads to Muster instead of IceGrid; set it to the IceGrid master's new "
              "port");
       },
       [note, connection = pinged_->ice_getCachedConnection()](const std::exception_ptr& failure) {
@@ -182,8 +185,9 @@ void icegrid_bridge::ping_registrations() {
   };
   const auto on_failure = [note](const std::exception_ptr& failure) {
     note(
-        fmt::format("IceGrid refuses the registrations that this replica passes on, so its servers cannot start ({}); "
-                    "check that its IceSSL.TrustOnly accepts this replica's certificate",
+        fmt::format("this replica cannot forward registrations to IceGrid, so IceGrid's servers may fail to start "
+                    "({}); check that the IceGrid master's IceGrid.Registry.Server.Endpoints are reachable, and that "
+                    "its IceSSL.TrustOnly accepts this replica's certificate",
                     to_text(failure)));
   };
   pinged_->getRegistryAsync(

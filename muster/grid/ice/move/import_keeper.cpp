@@ -25,7 +25,7 @@ constexpr int read_rest_factor = 10;
 /// enabled it, or the node got the server from a slave.
 constexpr duration disabling_time_max = std::chrono::seconds{10};
 
-constexpr const char* not_read_yet = "IceGrid has not been read yet";
+constexpr const char* not_read_yet = "the master has not yet read IceGrid's current registrations";
 
 config::property_map login_properties(const config::property_map& properties) {
   config::property_map out{{"Ice.Default.Locator", config::value_of(properties, "Muster.Registry.IceGrid.Locator")},
@@ -79,7 +79,10 @@ result<std::unique_ptr<import_keeper>> import_keeper::start(const std::filesyste
   auto notes = import_notes::load(database_directory);
   if (!notes && notes.error().code == errc::io_error) return fail(notes.error());
   if (!notes && notes.error().code != errc::not_found) {
-    return fail(notes.error().code, "{}; delete the file to go on without it", notes.error().message);
+    return fail(notes.error().code,
+                "{}; delete the file to go on without it, but Muster then no longer copies registrations or the "
+                "disabled state of servers from IceGrid",
+                notes.error().message);
   }
   if (bridge == nullptr && (!notes || notes->disabled.empty())) return nullptr;
   std::unique_ptr<import_keeper> out{new import_keeper{database_directory, bridge, service, host, log}};
@@ -92,9 +95,10 @@ result<std::unique_ptr<import_keeper>> import_keeper::start(const std::filesyste
     if (!repairs) return fail(repairs.error());
     out->repairs_ = *std::move(repairs);
     out->trouble_ = std::make_shared<const std::string>(
-        out->notes_ ? not_read_yet
-                    : "this master was not imported from the running IceGrid, so it does not copy new registrations "
-                      "from there; see `muster db import --from-icegrid`");
+        out->notes_
+            ? not_read_yet
+            : "this master's database was not imported from the running IceGrid, so it does not copy new registrations "
+              "from there; see `muster db import --from-icegrid`");
     out->reporter_.post([keeper = out.get()] { keeper->keep_reporting(); });
   }
   if (out->notes_) out->follower_.post([keeper = out.get()] { keeper->keep_following(); });
@@ -200,13 +204,16 @@ result<void> import_keeper::check_stock_master() const {
   const auto locator = connect_or_throw({communicator_->getDefaultLocator(), timeout});
   const auto registry = Ice::uncheckedCast<IceGrid::LocatorPrx>(locator)->getLocalRegistry();
   if (registry && registry->ice_getIdentity().name != "Registry") {
-    return fail(errc::conflict,
-                "Muster.Registry.IceGrid.Locator leads to a stock slave; set it to the stock master's new port only");
+    return fail(
+        errc::conflict,
+        "Muster.Registry.IceGrid.Locator leads to an IceGrid slave; set it to the IceGrid master's new port only");
   }
   const auto properties = read_stock_properties(*session_, "Master");
   const auto lines = properties ? lines_to_retire(*properties) : std::vector<std::string>{};
   if (lines.empty()) return {};
-  return fail(errc::conflict, "discovery or Glacier2 may find the stock master in place of Muster; restart it with {}",
+  return fail(errc::conflict,
+              "multicast discovery or Glacier2 may find the IceGrid master in place of Muster; restart the IceGrid "
+              "master with {}",
               fmt::join(lines, " and "));
 }
 

@@ -26,21 +26,22 @@ std::string line_for_fixed_port(const config::property_map& properties, std::str
   const bool is_simple = endpoints->size() == 1 && endpoints->front().port.empty();
   const auto line = is_simple ? fmt::format("{}={} -p {}", name, trim(text, " \t"), port.empty() ? "PORT" : port)
                               : fmt::format("-p PORT in each endpoint of {}", name);
-  return line + (is_simple && !port.empty() ? "" : ", with the port that it has now (ss -ltnp)");
+  return line + (is_simple && !port.empty() ? "" : ", with the port that it has now (`ss -ltnp` shows that port)");
 }
 
 void check_remembered_ports(const config::property_map& properties, const config::property_map& ports,
                             std::vector<std::string>& out) {
   if (const auto line = line_for_fixed_port(properties, "Server", ports); !line.empty()) {
     out.push_back(
-        "running servers remember the port at which the master takes registrations, and it is not fixed; in step 2, "
-        "set " +
+        "running servers remember the port at which the master takes registrations, but that port is not fixed and "
+        "would change at a restart; in step 2, set " +
         line);
   }
   for (const auto* manager : {"SessionManager", "AdminSessionManager"}) {
     if (const auto line = line_for_fixed_port(properties, manager, ports); !line.empty()) {
       out.push_back(
-          "stock slaves keep sending Glacier2's logins to a port that is not fixed; in step 3, give Muster's master " +
+          "IceGrid's slaves keep sending Glacier2's logins to the master's current port, which its configuration does "
+          "not specify; in step 3, give Muster's master " +
           line);
     }
   }
@@ -54,11 +55,12 @@ void check_trust(const config::property_map& properties, std::vector<std::string
     const auto name = fmt::format("IceSSL.TrustOnly{}", suffix);
     const auto rules = config::value_of(properties, name);
     if (rules.empty()) continue;
-    const auto* const whom = suffix == ".Client" ? "the stock master's" : "each replica's";
-    out.push_back(fmt::format(
-        "Muster's replicas pass lookups and registrations on to the stock master, under their own certificates; unless "
-        "{0} accepts {2} certificate, set {0}={1};CN=NAME in step {3}, with one such rule for each name",
-        name, rules, whom, suffix == ".Client" ? 3 : 2));
+    const auto* const whom = suffix == ".Client" ? "the IceGrid master's" : "each replica's";
+    out.push_back(
+        fmt::format("Muster's replicas forward lookups and registrations to the IceGrid master, using their own "
+                    "certificates; unless {0} accepts {2} certificate, set {0}={1};CN=NAME in step {3}, with one such "
+                    "rule for each name",
+                    name, rules, whom, suffix == ".Client" ? 3 : 2));
   }
 }
 
@@ -121,21 +123,20 @@ std::vector<std::string> find_obstacles(const config::property_map& properties, 
   if (node && name != "Master") {
     out.push_back(
         fmt::format("the registry '{}' is collocated with the node '{}', so step 4 restarts that node's servers; "
-                    "start the stock node again with IceGrid.Node.CollocateRegistry=0",
+                    "start icegridnode again with IceGrid.Node.CollocateRegistry=0",
                     name, *node));
   }
   // The remaining checks do not apply to IceGrid's slaves, which the migration simply replaces.
   if (name != "Master") return out;
   if (node) {
     out.push_back(
-        fmt::format("the master is collocated with the node '{}', so step 2 restarts that node's servers; import "
-                    "again if you enable or disable one before that, and move that node last, with "
-                    "IceGrid.Node.CollocateRegistry=0 "
-                    "and the clients' Ice.Default.Locator",
+        fmt::format("the master is collocated with the node '{}', so step 2 restarts that node's servers; repeat the "
+                    "import if you enable or disable a server before step 2; migrate that node last, with "
+                    "IceGrid.Node.CollocateRegistry=0 and the clients' Ice.Default.Locator",
                     *node));
   }
   for (const auto& line : lines_to_retire(properties)) {
-    out.push_back(fmt::format("{} would keep finding IceGrid; in step 2, set {}, but only for the stock master",
+    out.push_back(fmt::format("{} would keep finding IceGrid; in step 2, set {}, but only for the IceGrid master",
                               line.ends_with('=') ? "Glacier2's routers" : "nodes and clients with IceLocatorDiscovery",
                               line));
   }

@@ -124,7 +124,8 @@ void link_table::receive(const Ice::ConnectionPtr& connection, byte_view fragmen
   }
   if (!sender || sender->is_closing) return;
   if (sender->incoming.size() + fragment.size() > sender->incoming_bytes_max) {
-    return close(sender->id, fmt::format("the peer sent a message of more than {} bytes", sender->incoming_bytes_max));
+    return close(sender->id, fmt::format("the peer sent a message of more than {} bytes, which is the limit",
+                                         sender->incoming_bytes_max));
   }
   sender->incoming.insert(sender->incoming.end(), fragment.begin(), fragment.end());
   if (!is_last) return;

@@ -220,10 +220,13 @@ std::string replica_search::describe_failure(const failed_attempt& attempt) cons
   } catch (const Ice::CommunicatorDestroyedException&) {
     return {};
   } catch (const Ice::ObjectNotExistException&) {
-    return fmt::format("the registry there is not named '{}'; check Ice.Default.Locator", instance_name_);
-  } catch (const Ice::ObjectNotFoundException&) {
-    return fmt::format("no 'muster registry' named '{}' answers there; this node cannot work with icegridregistry",
+    return fmt::format("the registry at this address is not named '{}'; check the instance name in Ice.Default.Locator",
                        instance_name_);
+  } catch (const Ice::ObjectNotFoundException&) {
+    return fmt::format(
+        "no 'muster registry' named '{}' answers at this address; check Ice.Default.Locator, and note that this node "
+        "cannot work with icegridregistry",
+        instance_name_);
   } catch (const Ice::SecurityException& refusal) {
     if (!is_about_authority(refusal.reason)) return to_text(failure);
     return fmt::format(
@@ -233,7 +236,8 @@ std::string replica_search::describe_failure(const failed_attempt& attempt) cons
     // With TLS, name both possible causes: under TLS 1.3, a rejected certificate looks just like a closed connection.
     if (!requires_tls_) return to_text(failure);
     return fmt::format(
-        "the replica has stopped, or it refuses this machine's certificate, which may be from another authority ({})",
+        "the replica has stopped, or it refuses this machine's certificate, which may be from another authority ({}); "
+        "check that the replica is running, and that both use the same CA",
         to_text(failure));
   } catch (...) {
     return attempt.reason();

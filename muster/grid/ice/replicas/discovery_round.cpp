@@ -347,11 +347,12 @@ void replica_transport::discovery_round::forget_strangers() {
     const trail& way = ledger_.trail_of(key);
     for (const auto& replica : way.recorded) {
       if (!way.is_configured) transport_->service().forget_replica(replica);
-      log_once(passed_over(), fmt::format("replica '{}'", replica.name),
-               fmt::format("the unrelated database {} answers at its address{}", database,
-                           way.is_configured
-                               ? "; unless that replica has lost its data, remove the address from Ice.Default.Locator"
-                               : ", so this replica forgets that address"));
+      log_once(
+          passed_over(), fmt::format("replica '{}'", replica.name),
+          fmt::format("a registry with the unrelated database {} now answers at that replica's address{}", database,
+                      way.is_configured
+                          ? "; unless that replica has lost its data, remove the address from Ice.Default.Locator"
+                          : ", so this replica forgets that address"));
     }
   }
 }

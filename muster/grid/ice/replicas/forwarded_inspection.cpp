@@ -38,14 +38,16 @@ void replica_transport::inspect(replication::peer_id slave, const node_protocol:
   }
   const auto encoded = node_protocol::encode_inspection(request);
   if (encoded.size() > inspection_bytes_max) {
-    return done(
-        fail(errc::limit_exceeded, "a request to another replica may have at most {} bytes", inspection_bytes_max));
+    return done(fail(errc::limit_exceeded,
+                     "the request is too large to forward: a request to another replica may have at most {} bytes",
+                     inspection_bytes_max));
   }
   const auto on_failure = [done](const std::exception_ptr& failure) {
     const auto cause = to_error(failure);
     done(fail(errc::outcome_unknown, "{}",
-              cause.code == errc::incompatible ? "the replica's version cannot serve facets or files; upgrade it"
-                                               : cause.message));
+              cause.code == errc::incompatible
+                  ? "the replica's version is too old to serve admin facets or output files; upgrade it"
+                  : cause.message));
   };
   const auto on_reply = [done](const replica_servant::byte_range& reply) {
     done(decode_inspection_result(to_view(reply)));

@@ -61,8 +61,11 @@ registry::registration_outcome to_outcome(const std::exception_ptr& exception) {
     return refuse(registration_failure::outcome_unknown,
                   "the master did not answer in time, so the registration may or may not be stored");
   } catch (const Ice::LocalException& local_exception) {
-    return refuse(registration_failure::outcome_unknown,
-                  fmt::format("the connection to the master broke before it answered ({})", local_exception.ice_id()));
+    return refuse(
+        registration_failure::outcome_unknown,
+        fmt::format(
+            "the connection to the master broke before it answered ({}), so the registration may or may not be stored",
+            local_exception.ice_id()));
   } catch (const std::exception& other) {
     return refuse(registration_failure::outcome_unknown, other.what());
   }

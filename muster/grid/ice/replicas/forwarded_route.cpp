@@ -51,7 +51,8 @@ void replica_transport::forward_route(const api::credentials& sender, const api:
     if (!link) link = self->find(named, replica.history());
     if (!link) {
       return done(api::to_response(
-          {errc::not_master, fmt::format("'{}' reaches no replica named '{}' that has data; see `muster replicas list`",
+          {errc::not_master, fmt::format("replica '{}' cannot forward the request, because it reaches no replica named "
+                                         "'{}' that has this grid's data; see `muster replicas list`",
                                          self->options_.replica_name, named)}));
     }
     const auto receiver = is_for_master ? "the master" : fmt::format("replica '{}'", named);

@@ -288,8 +288,10 @@ std::optional<std::string> replica_transport::certificate_problem(const Ice::Con
         sender.name, *name);
   }
   if (sender.role == replication::role::master && std::ranges::count(options_.master_names, sender.name) == 0) {
-    return fmt::format("the peer says that it is the master, but its certificate is for '{}', not for '{}'", *name,
-                       fmt::join(options_.master_names, "' or '"));
+    return fmt::format(
+        "the peer says that it is the master, but its certificate is for '{}', and Muster.Registry.MasterNames allows "
+        "only '{}'",
+        *name, fmt::join(options_.master_names, "' or '"));
   }
   return std::nullopt;
 }

@@ -30,7 +30,8 @@ result<std::shared_ptr<Ice::ObjectPrx>> login_guard::check(const std::shared_ptr
   if (!has_roles_ || !connection) return registry;
   const auto trusted = check_role(connection, peer_kind::replica, /*claimed_name=*/std::nullopt);
   if (trusted) return registry->ice_fixed(connection);
-  return fail(errc::unavailable, "no login is sent to {}, because that peer has not proved that it is a replica: {}",
+  return fail(errc::unavailable,
+              "the login credentials were not sent to {}, because that peer has not proved that it is a replica: {}",
               remote_address(connection), trusted.error().message);
 }
 

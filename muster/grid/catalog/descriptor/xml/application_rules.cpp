@@ -48,9 +48,10 @@ void node(element_reader& reader, scope context) {
   context.node = &context.application->nodes[name];
   reader.current_traversal().record_position(reader.start(), {application_part::kind::node, context.node});
   if (!context.node->loadFactor.empty() && !reader.has("load-factor")) {
-    reader.current_traversal().warn(
-        reader.start(),
-        fmt::format("node '{}' loses its load-factor, because this element does not repeat it", excerpt(name)));
+    reader.current_traversal().warn(reader.start(),
+                                    fmt::format("node '{}' loses its load-factor, because this later <node> element "
+                                                "does not set it; repeat the attribute here",
+                                                excerpt(name)));
   }
   context.node->loadFactor = reader.optional("load-factor");
   context.node_name = name;

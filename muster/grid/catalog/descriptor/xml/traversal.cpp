@@ -178,8 +178,9 @@ void traversal::visit_include(element_reader& reader, const scope& context) {
   if (++include_count_ > includes_max) return reader.refuse("the application has more than {} includes", includes_max);
   const std::size_t target_bytes = open_files_.back().target_bytes + target_list.size();
   if (target_bytes > target_bytes_max) {
-    return reader.refuse("the targets are longer than {} bytes in total, counting the enclosing <include> elements",
-                         target_bytes_max);
+    return reader.refuse(
+        "the 'targets' attributes are longer than {} bytes in total, counting the enclosing <include> elements",
+        target_bytes_max);
   }
 
   const std::string& including_path = open_files_.back().path;
@@ -188,7 +189,9 @@ void traversal::visit_include(element_reader& reader, const scope& context) {
   if (!file) return reader.refuse("{}", file.error().message);
   file_bytes_ += file->content.size();
   if (file_bytes_ > file_bytes_max) {
-    return reader.refuse("with '{}' the files are larger than {} MiB in total", path, file_bytes_max / mebibyte);
+    return reader.refuse(
+        "'{}' cannot be included, because the application's files would be larger than {} MiB in total", path,
+        file_bytes_max / mebibyte);
   }
 
   std::string cycle;
