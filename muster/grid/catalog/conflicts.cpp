@@ -23,11 +23,10 @@ using descriptor::quote_value;
 }
 
 template <typename Entry>
-[[nodiscard]] result<void> check_id(const state& current, std::string_view kind, const Entry& entry,
-                                    std::string_view application_name) {
+[[nodiscard]] result<void> check_id(const state& current, const Entry& entry, std::string_view application_name) {
   const auto owner = owner_of_id(current, entry.id);
   if (!owner || *owner == application_name) return {};
-  return fail(name_taken(location_text(application_name, entry), kind, entry.id, *owner));
+  return fail(name_taken(location_text(application_name, entry), *owner));
 }
 
 template <typename Entry>
@@ -59,11 +58,13 @@ std::string location_text(std::string_view application_name, const descriptor::a
                      quote_value(adapter.node), quote_value(adapter.server), quote_value(adapter.id));
 }
 
+error name_taken(std::string_view location, std::string_view owner) {
+  return {errc::already_exists, fmt::format("{} is already registered {}", location,
+                                            owner.empty() ? "dynamically" : "by application " + quote_value(owner))};
+}
+
 error name_taken(std::string_view location, std::string_view kind, std::string_view name, std::string_view owner) {
-  const auto entry = fmt::format(": {} {}", kind, quote_value(name));
-  return {errc::already_exists,
-          fmt::format("{}{} is already registered {}", location, location.ends_with(entry) ? "" : entry,
-                      owner.empty() ? "dynamically" : "by application " + quote_value(owner))};
+  return name_taken(fmt::format("{}: {} {}", location, kind, quote_value(name)), owner);
 }
 
 error group_missing(std::string_view location, std::string_view group) {
@@ -78,14 +79,14 @@ result<void> check_names(const state& current, const descriptor::contents& added
         name_taken(location_text(application_name, server), "server", server.id, existing->application->text()));
   }
   for (const auto& adapter : added.adapters) {
-    if (auto checked = check_id(current, "adapter", adapter, application_name); !checked) return checked;
+    if (auto checked = check_id(current, adapter, application_name); !checked) return checked;
     if (auto checked = check_objects(current, adapter, adapter.objects, application_name); !checked) return checked;
     if (auto checked = check_objects(current, adapter, adapter.allocatables, application_name); !checked) {
       return checked;
     }
   }
   for (const auto& group : added.replica_groups) {
-    if (auto checked = check_id(current, "replica group", group, application_name); !checked) return checked;
+    if (auto checked = check_id(current, group, application_name); !checked) return checked;
     if (auto checked = check_objects(current, group, group.objects, application_name); !checked) return checked;
   }
   return {};

@@ -15,8 +15,10 @@ namespace muster::catalog {
 [[nodiscard]] std::string location_text(std::string_view application_name, const descriptor::server_entry& server);
 [[nodiscard]] std::string location_text(std::string_view application_name, const descriptor::adapter_entry& adapter);
 
-/// The error for a name that is already in use. `owner` is the name of an application, or empty if the name was
-/// registered dynamically (outside any application). `kind` is a word such as "server".
+/// The error for an id that is already in use, if `location` names the adapter or replica group that wants the id.
+/// `owner` is the application that has the id, or empty if the id was registered dynamically (outside any application).
+[[nodiscard]] error name_taken(std::string_view location, std::string_view owner);
+/// The error for a server or object inside `location` whose `name` is already in use. `kind` is "server" or "object".
 [[nodiscard]] error name_taken(std::string_view location, std::string_view kind, std::string_view name,
                                std::string_view owner);
 [[nodiscard]] error group_missing(std::string_view location, std::string_view group);

@@ -31,7 +31,7 @@ class id_arbiter {
   void claim_groups(claimant& app) {
     for (const auto& group : app.record->expanded->replica_groups) {
       const claim_context context{app, location_text(app.record->id(), group)};
-      if (!claim_adapter_id(context, "replica group", group.id)) continue;
+      if (!claim_adapter_id(context, group.id)) continue;
       granted_groups_.insert(group.id);
       auto& owned = app.owned.replica_groups.emplace_back(group);
       std::vector<descriptor::object_entry> no_allocatables;
@@ -81,7 +81,7 @@ class id_arbiter {
     if (position == app.server_positions.end()) return;  // skip the adapter, because its server's id was already taken
     const claim_context context{app, location_text(app.record->id(), adapter), &app.owned.servers[position->second]};
     // An application may define the same server id on two nodes. Skip the adapters of the server that lost the id.
-    if (context.server->node != adapter.node || !claim_adapter_id(context, "adapter", adapter.id)) return;
+    if (context.server->node != adapter.node || !claim_adapter_id(context, adapter.id)) return;
     auto& owned = app.owned.adapters.emplace_back(adapter);
     if (!adapter.replica_group.empty() && !granted_groups_.contains(adapter.replica_group)) {
       record_loss(context, adapter.replica_group, group_missing(context.location, adapter.replica_group));
@@ -90,12 +90,12 @@ class id_arbiter {
     claim_objects(context, owned.objects, owned.allocatables);
   }
 
-  [[nodiscard]] bool claim_adapter_id(const claim_context& context, std::string_view kind, const std::string& id) {
+  [[nodiscard]] bool claim_adapter_id(const claim_context& context, const std::string& id) {
     if (dynamic_.find_adapter(id) != nullptr || dynamic_.find_replica_group(id) != nullptr) {
       adapter_owners_.emplace(id, "");
     }
     const auto [owner, is_new] = adapter_owners_.emplace(id, context.app.record->id());
-    if (!is_new) record_loss(context, id, name_taken(context.location, kind, id, owner->second));
+    if (!is_new) record_loss(context, id, name_taken(context.location, owner->second));
     return is_new;
   }
 
