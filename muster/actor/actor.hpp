@@ -64,7 +64,8 @@ class actor {
   /// Called when a watched actor has stopped. By default, `notice` goes to `receive` if M can hold a `terminated`.
   /// Otherwise it becomes a dead letter.
   virtual void on_terminated(context& self, const terminated& notice);
-  /// Called only after this actor has called `actor_context::call_when_drained`, normally when the mailbox is empty.
+  /// Called once after this actor has requested it with `actor_context::call_when_drained`, normally when the mailbox
+  /// has become empty.
   virtual void on_drained(context&) {}
   /// Called once, after the last message and after all children have stopped. A restart destroys this object
   /// without calling `on_stop`, so release resources in the destructor.
@@ -125,7 +126,8 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
   /// Delivers a copy of the message to this actor after each `period`. If the actor falls behind, it skips the ticks
   /// that it missed. Throws `refused` unless the period is above zero.
   timer_id every(any_duration period, M message) requires std::copy_constructible<M>;
-  /// This overload copies only the given message, so the actor's other message types may be move-only.
+  /// Like the other `every`, for an actor with several message types. Only the type of `message` must be copyable; the
+  /// other types may be move-only.
   template <actor_kernel::copyable_alternative_of<M> A>
   timer_id every(any_duration period, A message);
   /// Cancels a timer, even if it has expired and its message is already queued. Returns false if the timer was not
@@ -150,11 +152,12 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
   template <typename Target, actor_kernel::askable Request>
   awaitable<actor_kernel::answer_type<Request>> ask(const actor_ref<Target>& target, Request request,
                                                     any_duration timeout = default_ask_timeout);
-  /// Sends the request through a service or another router; see `router::ask`.
+  /// Sends the request to an actor that `target` chooses. `target` is a service or another router; see `router::ask`.
   template <actor_kernel::ask_target Router, actor_kernel::askable Request>
   awaitable<actor_kernel::answer_type<Request>> ask(const Router& target, Request request,
                                                     any_duration timeout = default_ask_timeout);
-  /// Sends `make_request(reply_to)`. Use it for a request that has no typed member `reply_to`.
+  /// Asks `target` with the request that `make_request(reply_to)` returns, where `reply_to` is the ref for the answer.
+  /// Use this overload if the request has no typed member named `reply_to`.
   template <typename Reply, typename Target, typename MakeRequest>
   awaitable<Reply> ask(const actor_ref<Target>& target, MakeRequest&& make_request, any_duration timeout);
   template <typename Target, actor_kernel::one_way_message<typename Target::message_type> Message,
@@ -163,8 +166,8 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
   /// Starts a timer. Awaiting the result suspends the coroutine until `delay` has passed.
   awaitable<void> sleep(any_duration delay);
   /// Calls `function(args...)` on a thread for blocking work. `co_await` rethrows its exception. The call may outlive
-  /// the coroutine and the actor's object, so `function` cannot capture, and `args` must not point into either. The
-  /// actor's stop or restart waits for a running call, as it does for a child.
+  /// the coroutine and the actor's object, so `function` cannot capture, and `args` must not point into the coroutine
+  /// or the actor. The actor's stop or restart waits for a running call, as it does for a child.
   template <typename Function, typename... Args>
   awaitable<std::decay_t<std::invoke_result_t<Function, Args...>>> run_blocking(Function function, Args... args);
 

@@ -53,7 +53,8 @@ namespace actor_kernel {
 /// with `invalid_argument` and a message that begins with `subject`.
 [[nodiscard]] result<void> check_name(std::string_view subject, std::string_view name, std::size_t length_max = 255);
 
-/// Concatenates the three arguments. Each spawn and ask needs such a path, and `fmt::format` is several times slower.
+/// Builds a path such as "/user/$17" by concatenating the arguments. It avoids `fmt::format`, which is several times
+/// slower, because each spawn and ask needs such a path.
 [[nodiscard]] std::string numbered_path(std::string_view parent, std::string_view prefix, std::uint64_t number);
 
 /// Hashes a path. For a generated name, such as "/user/$17", the hash is the number. Actors that are spawned in
@@ -69,8 +70,8 @@ struct path_hash {
 template <>
 struct std::hash<muster::actor_address> {
   std::size_t operator()(const muster::actor_address& address) const noexcept {
-    // The two incarnations usually identify an actor. But they are equal for all wildcard addresses of a node, so hash
-    // the path in that case.
+    // Usually the node's and the actor's incarnations suffice for the hash. But all addresses with `any_incarnation` on
+    // one node would collide, so hash their path instead.
     if (address.incarnation == muster::any_incarnation) {
       return std::hash<std::string>{}(address.path) ^ address.node.incarnation.value();
     }

@@ -5,7 +5,7 @@
 namespace muster::actor_kernel {
 
 void actor_meter::record_entry(envelope& item, const cell& owner) const {
-  // After shutdown, a test's executor and its clock may no longer exist.
+  // Record nothing after shutdown, because a test may already have destroyed the executor that provides the clock.
   if (owner.kernel().has_stopped()) return;
   if (item.queued_at == instant_never) {
     item.queued_at = item.request ? item.request->time.start : owner.shared_kernel()->instruments().clock();

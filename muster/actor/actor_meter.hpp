@@ -16,15 +16,17 @@ class actor_meter {
  public:
   explicit actor_meter(work_figures* shared) noexcept : shared_{shared} {}
 
-  /// The metrics that the actor shares with the other actors of its key or kind, or null if it is not measured.
+  /// The metrics that the actor shares with the other actors of its key or entity kind. Null if the actor has no
+  /// metrics.
   [[nodiscard]] work_figures* shared() const noexcept { return shared_.load(std::memory_order_acquire); }
-  /// Starts recording the actor's metrics in `figures`. Has no effect if the actor is already measured.
+  /// Starts recording the actor's metrics in `figures`. Has no effect if the actor already has metrics.
   void measure_as(work_figures& figures) noexcept {
     work_figures* none = nullptr;
     shared_.compare_exchange_strong(none, &figures);
   }
 
-  /// Call this before a message enters the actor's mailbox, and `handle_left` when the message leaves it.
+  /// Updates the metrics for a message that is about to enter the mailbox. Call `handle_left` when the message leaves
+  /// it.
   void handle_entering(envelope& item, const cell& owner) const {
     if (shared() != nullptr || item.trace) record_entry(item, owner);
   }
@@ -39,8 +41,8 @@ class actor_meter {
   std::atomic<work_figures*> shared_;
 };
 
-/// The counters of one measured actor. Any thread may read them. While the mailbox is open, only the actor's turns
-/// write them, so they need no atomic additions. After the mailbox closes, `left_count` may miss updates.
+/// The message counters of one actor that has metrics. Any thread may read them. While the mailbox is open, only the
+/// actor's turns write them, so they need no atomic additions. After the mailbox closes, `left_count` may miss updates.
 class actor_totals {
  public:
   void handle_left() noexcept { left_count_.store(left_count() + 1, std::memory_order_relaxed); }

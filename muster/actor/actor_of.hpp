@@ -88,7 +88,8 @@ class object_actor final : public actor<typename A::message_type> {
   void on_stop(context& self) override { hooks().on_stop(self); }
 
  private:
-  /// Returns the object as its base class, because A's overrides may be private.
+  /// Returns the user's actor as its base class, through which hooks such as `on_start` can be called even if A's
+  /// overrides are private.
   [[nodiscard]] auto& hooks() noexcept { return base_of(object_); }
   template <typename... Messages>
   [[nodiscard]] static actor_of<Messages...>& base_of(actor_of<Messages...>& object) noexcept {

@@ -40,7 +40,8 @@ std::shared_ptr<actor_kernel::kernel_state> make_kernel(actor_system& owner, std
 }  // namespace
 
 actor_system& actor_kernel::system_of(const cell& actor) {
-  // An actor that is still busy when the shutdown times out may outlive its system.
+  // Throw instead of returning a dangling reference: an actor that is still busy when the shutdown times out may
+  // outlive its actor system.
   if (actor.kernel().has_stopped()) throw refused{{errc::unavailable, "the actor system has stopped"}};
   return actor.kernel().owner();
 }

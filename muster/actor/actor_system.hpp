@@ -185,7 +185,7 @@ class actor_system : public actor_kernel::spawning<actor_system> {
  private:
   [[nodiscard]] result<actor_kernel::endpoint_ptr> find_on_this_node(const actor_address& address) const;
 
-  // Declared before `kernel_`, which uses the executor.
+  // Declared before `kernel_`, so that the executor is destroyed after the kernel that uses it.
   const std::shared_ptr<actor_executor> executor_;
   const duration shutdown_timeout_;
   const std::shared_ptr<actor_kernel::kernel_state> kernel_;

@@ -18,7 +18,8 @@ namespace muster::actor_kernel {
 /// a deadline always pass.
 class admission {
  public:
-  /// `history` is shared by all entities of one kind. If it is null, the actor creates its own when needed.
+  /// `history` holds the recent handler times that all entities of one kind share. If it is null, this object creates
+  /// its own when needed.
   admission(shedding sheds, std::shared_ptr<handler_history> history) noexcept
       : history_{std::move(history)}, sheds_{sheds} {}
 
@@ -27,7 +28,7 @@ class admission {
   /// Counts a request that enters the mailbox; call `handle_left` when it leaves. Returns false, and counts nothing, if
   /// the request would probably expire in the mailbox.
   [[nodiscard]] bool try_enter(request_record& request, const actor_executor& clock);
-  /// Adds a request to the backlog again, when it returns to the mailbox after decoding.
+  /// Counts a remote request as queued again, when it returns to the mailbox after being decoded.
   void handle_decoded(const request_record& request) noexcept {
     if (request.expires()) backlog_.handle_entered();
   }
@@ -39,17 +40,20 @@ class admission {
 
   // --- from the actor's turns ---
 
-  /// Returns the reason to reject the request, or nullopt if its handler may start.
+  /// Returns `expired` if the request's deadline has passed, `overloaded` if the answer would probably be too late, or
+  /// nullopt if the handler may start.
   [[nodiscard]] std::optional<dead_letter_reason> judge(request_record& request, const message_type& type,
                                                         const actor_executor& executor);
-  /// Called when a request has waited in the mailbox too long to be answered in time.
+  /// Records that a request has waited in the mailbox too long to be answered in time. With `shedding::early`, the
+  /// actor then counts as overloaded.
   void handle_missed(const request_record& request) noexcept;
 
   /// Records that the actor's constructor or `on_start` has called `run_blocking`.
   void handle_blocking_start();
   void handle_blocking_call(const work_context& work);
   [[nodiscard]] ask_origin origin_of_asks(const work_context& work);
-  /// Records that the handler has answered. Returns the `call_reply::queued_time` for the answer.
+  /// Records that the handler has answered its request. Returns how long the request and the handler's own asks waited
+  /// in mailboxes, which is sent with the answer.
   duration handle_answered(const work_context& work, const actor_executor& clock);
 
  private:

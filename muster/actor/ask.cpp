@@ -126,15 +126,16 @@ void pending_ask::handle_terminated(const endpoint_ptr&) {
 void pending_ask::release_holder() {
   if (is_stopped() || holders_.fetch_sub(1) > 1) return;
   if (target_stopped_.load()) return end_without_answer();
-  // Watch the target only now, because its stop cannot fail the ask while a copy of `reply_to` exists. An ask that is
-  // answered thus avoids the cost of a watch.
+  // Start watching the target only now that no copy of `reply_to` is left. Until now, the holder of a copy could have
+  // answered even after the target stopped. Watching late saves answered asks the cost of a watch.
   if (!target_ || is_answer_queued_ || is_watching_.exchange(true)) return;
   target_->add_watcher(this);
   if (has_ended_.load()) target_->remove_watcher(this);
 }
 
 void pending_ask::handle_undelivered(const actor_address& to, const error& cause, request_fate fate) {
-  // `reply_to` may have been forwarded to other actors. Only a failed delivery to the target ends the ask.
+  // Fail the ask only if the undelivered message was for the ask's own target, and not for another actor to which
+  // `reply_to` was forwarded.
   if (target_ && target_->path() == to.path && (target_->stands_for_key() || target_->node() == to.node)) {
     fail_with(cause, was_sent_again_ ? request_fate::unknown : fate);
   }

@@ -48,7 +48,7 @@ class pending_ask : public endpoint, public short_lived {
   /// answer may be blocked.
   [[nodiscard]] tell_outcome offer_undecoded(std::unique_ptr<undecoded_message>& message, cell& spare) final;
 
-  /// Starts the timer. The ask may already have ended when this returns.
+  /// Starts the ask's timeout. The ask may already have ended when this function returns.
   void begin();
   [[nodiscard]] const timer_key& timer() const noexcept { return timer_; }
   [[nodiscard]] request_record& record() const noexcept { return *record_; }
@@ -76,8 +76,8 @@ class pending_ask : public endpoint, public short_lived {
   void handle_unanswered(std::string_view asked_path) final;
   /// Called when a message that contains this ask's `reply_to` could not be delivered to `to`.
   void handle_undelivered(const actor_address& to, const error& cause, request_fate fate);
-  /// Records that `reply_to` is being sent to another node again. The first send goes through the `reply_endpoint`
-  /// instead: a ref points directly to this object only after it has come back from another node.
+  /// Records that `reply_to` has come back from another node and is being sent out again. The first send does not call
+  /// this function, because the ref then still points to the `reply_endpoint`.
   void handle_ref_sent() final { was_sent_again_ = true; }
   bool try_fail_ask(const error& cause) final {
     fail_with(cause);
@@ -91,9 +91,11 @@ class pending_ask : public endpoint, public short_lived {
   struct forget_ask {
     void operator()(pending_ask* ask) const noexcept;
   };
-  /// Keeps the ask in the table of open asks, so that a shutdown waits until the asker has the result.
+  /// A guard that keeps an ended ask in the table of open asks until the asker has the result, so that a shutdown waits
+  /// for the result's delivery.
   using completion = std::unique_ptr<pending_ask, forget_ask>;
-  /// Marks the ask as ended. The result is null for all but the first caller. The caller must hold a reference.
+  /// Marks the ask as ended. Only the first caller gets a non-null result, and may complete the ask. The caller must
+  /// hold a reference to the ask.
   [[nodiscard]] completion end();
   void count(const error* failure) const noexcept {
     if (target_) target_->count_ask(failure);
@@ -118,18 +120,19 @@ class pending_ask : public endpoint, public short_lived {
   std::atomic<const message_type*> request_type_{nullptr};
   std::atomic<bool> has_ended_{false};
   std::atomic<bool> is_answer_queued_{false};
-  std::atomic<std::int64_t> holders_{1};  ///< starts at 1, for the `reply_endpoint`
+  std::atomic<std::int64_t> holders_{1};  ///< the holders of `reply_to`; at first only the local `reply_endpoint`
   std::atomic<bool> target_stopped_;
   std::atomic<bool> is_watching_{false};
-  /// If true, an undelivered message that contains `reply_to` is not necessarily the original request.
+  /// True if `reply_to` came back from another node and was sent out again. An undelivered message that contains
+  /// `reply_to` may then be a later message, and not the original request.
   std::atomic<bool> was_sent_again_{false};
   std::atomic<bool> is_watched_{false};
   mutable std::atomic<const std::string*> late_path_{nullptr};  ///< the path, built on first use; owned by this object
   watcher_set watchers_;
 };
 
-/// Clears the "safe to retry" flag of an error that a handler sends as its answer. The flag describes an earlier
-/// request, not the one being answered.
+/// Clears the "safe to retry" flag of an error that a handler sends as its answer. The flag would mislead the asker,
+/// because it describes a request that the handler made, and not the asker's request.
 template <typename T>
 void forget_fate(T& /*answer*/) noexcept {}
 inline void forget_fate(error& answer) noexcept { answer.has_reached_no_handler = false; }
@@ -147,7 +150,8 @@ class typed_ask final : public pending_ask {
   template <typename A>
   static tell_outcome accept(endpoint& to, A&& answer, send_mode mode) {
     auto& self = static_cast<typed_ask&>(to);
-    // The actor system drops its references to `self`, but the sender's ref keeps `self` alive.
+    // `self` stays valid after `end`: the actor system drops its references, but the sender of the answer still holds
+    // one.
     const auto completing = self.end();
     if (!completing) return self.refuse_late_answer(type_of<A>, mode.refusal);
     result<Reply> outcome{tl::in_place, Reply(std::forward<A>(answer))};
@@ -205,10 +209,10 @@ class reply_endpoint final : public endpoint, public short_lived {
   const boost::intrusive_ptr<Ask> ask_;
 };
 
-/// Wraps `ask_table::next_number`, because `kernel_state` is incomplete in this header.
+/// Returns the number for a new ask. It is defined out of line, because `kernel_state` is incomplete in this header.
 [[nodiscard]] std::uint64_t next_ask_number(kernel_state& kernel, const cell* asker);
 
-/// The `request_record::depth` of an ask that this thread makes now.
+/// Returns the nesting depth (`request_record::depth`) for an ask that this thread makes now. It is 0 outside an actor.
 [[nodiscard]] std::uint8_t ask_depth_here() noexcept;
 
 /// Sends `make_request(reply_to)` to `target`, and calls `complete(result<Reply>)` exactly once. `complete` may run on

@@ -7,7 +7,8 @@
 #include "muster/actor/spawn_options.hpp"
 #include "muster/actor/work_state.hpp"
 
-/// 1 if `co_await self.ask(...)` compiles. g++ 12 would destroy the members of temporaries in such a statement twice.
+/// 1 if this compiler supports `co_await self.ask(...)`. It is 0 for g++ 12, which would destroy the members of
+/// temporaries in such a statement twice.
 #if defined(__clang__) || __GNUC__ >= 13
 #define MUSTER_AWAITS_TEMPORARIES 1
 #else

@@ -7,10 +7,11 @@ namespace muster::actor_kernel {
 
 duration wait_limit::of(const request_record& request, instant now) const noexcept {
   const duration left = request.time.deadline - now;
-  // Apply the lower limit of an overloaded queue, unless this request's timeout is more than twice the longest timeout
-  // that was missed.
+  // During an overload, allow only a shorter wait. Exempt a request whose timeout is more than twice that of every
+  // request that has missed its deadline.
   const bool is_strict = request.time.timeout() / 2 <= missed_timeout_.load(std::memory_order_relaxed);
-  // Nested requests get a higher limit than new ones, because work that was already accepted waits for them.
+  // A request that a handler sends (a nested request) may wait longer than a new one, because rejecting it would waste
+  // work that was already accepted.
   if (request.is_nested()) return is_strict ? left - left / 4 : left;
   return is_strict ? left / overloaded_divisor_ : left - left / 16;
 }
@@ -33,8 +34,8 @@ bool backlog::is_stale(const request_record& request, instant now) const noexcep
 void backlog::handle_missed(const request_record& request) noexcept {
   if (count_.load(std::memory_order_relaxed) == 0) return;
   if (!is_overloaded()) {
-    // A new overload begins, so reset the mean interval between handler starts. One long stall may have caused the
-    // missed deadline, rather than slow handlers.
+    // A new overload begins, so measure the mean interval between handler starts afresh. The handlers need not be slow:
+    // a single long stall may have caused the missed deadline.
     pace_.store(duration{0}, std::memory_order_relaxed);
     pace_samples_ = 0;
     last_begun_at_ = instant_never;

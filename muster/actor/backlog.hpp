@@ -10,12 +10,14 @@ namespace muster::actor_kernel {
 
 /// Computes the longest acceptable wait for a request in one queue. Thread-safe.
 ///
-/// Normally the limit is nearly all of the request's remaining time. An *overloaded* queue would then answer each
-/// request just too late, so its limit is lower. A queue becomes overloaded when it makes a request miss its deadline,
-/// and stays so until it is empty. Rejections do not prolong this state, so it ends when the load drops.
+/// Normally the limit is nearly all of the time until the request's deadline. An *overloaded* queue uses a lower limit,
+/// because it would otherwise answer each request just too late. A queue becomes overloaded when it makes a request
+/// miss its deadline, and stays so until it is empty. Rejections do not prolong this state, so it ends when the load
+/// drops.
 class wait_limit {
  public:
-  /// While the queue is overloaded, new work may wait for its remaining time divided by `overloaded_divisor`.
+  /// While the queue is overloaded, a new request may wait only for 1/`overloaded_divisor` of the time until its
+  /// deadline.
   explicit wait_limit(std::uint8_t overloaded_divisor) noexcept : overloaded_divisor_{overloaded_divisor} {}
 
   [[nodiscard]] bool is_overloaded() const noexcept {
@@ -27,7 +29,8 @@ class wait_limit {
   void handle_empty() noexcept { missed_timeout_.store(duration{0}, std::memory_order_relaxed); }
 
  private:
-  std::atomic<duration> missed_timeout_{duration{0}};  // the longest timeout missed in this overload, or 0
+  // The longest timeout among the requests that missed their deadline in the current overload; 0 if not overloaded.
+  std::atomic<duration> missed_timeout_{duration{0}};
   const std::uint8_t overloaded_divisor_;
 };
 

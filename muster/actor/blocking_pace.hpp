@@ -7,8 +7,8 @@
 
 namespace muster::actor_kernel {
 
-/// Helps an executor to compute `actor_executor::blocking_delay`, from the lengths of the latest blocking turns. Not
-/// thread-safe.
+/// Estimates how long new blocking work would take to finish, from the durations of the latest blocking turns.
+/// Executors use it to implement `blocking_delay`. Not thread-safe.
 class blocking_pace {
  public:
   void handle_started(instant now) noexcept { last_start_ = now; }
@@ -21,7 +21,8 @@ class blocking_pace {
   [[nodiscard]] duration delay(std::size_t waiting, std::size_t threads, instant now) const noexcept {
     if (waiting == 0) return duration{0};
     const duration wait = mean_length_ * static_cast<duration::rep>(waiting) / static_cast<duration::rep>(threads);
-    // If all threads hang, the mean is never updated. So the time since the last start is a lower bound for the wait.
+    // Assume a wait of at least the time since the last turn started, because the mean is not updated while all threads
+    // hang.
     return std::max(wait, now - last_start_) + mean_length_;
   }
 

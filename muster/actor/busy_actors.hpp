@@ -12,10 +12,11 @@ namespace muster::actor_kernel {
 struct busy_actor {
   endpoint_ptr actor;
   std::optional<running_handler> running{};
-  /// If the actor is not measured (see `actor_meter`), this counts only requests that declare a `reply` type.
+  /// The number of queued messages. For an actor without metrics, only requests that declare a `reply` type are
+  /// counted.
   std::uint64_t queued_count{0};
-  std::uint64_t handled_count{0};  ///< 0 unless the actor is measured
-  duration handler_time{0};        ///< 0 unless the actor is measured
+  std::uint64_t handled_count{0};  ///< 0 if the actor has no metrics
+  duration handler_time{0};        ///< 0 if the actor has no metrics
 };
 
 /// Returns the busiest actors below /user, without waiting for any actor. They are sorted by how long their current

@@ -92,7 +92,8 @@ void cell::write(const event& entry) const { kernel_->write(entry); }
 
 bool cell::is_decoding_here() const noexcept {
   const void* const thread = decoding_thread_.load(std::memory_order_relaxed);
-  // The address of a thread_local variable identifies its thread.
+  // Check whether this is the decoding thread. The address of the thread-local `running_actor` serves as the thread's
+  // id.
   return thread != nullptr && thread == static_cast<const void*>(&running_actor);
 }
 

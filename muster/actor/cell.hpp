@@ -61,7 +61,7 @@ class cell : public endpoint, public runnable {
     std::string_view actor_type;                 ///< the name of the actor's class, for the log
     std::shared_ptr<const lease> run_lease{};    ///< the actor stops when this expires; may be null
     std::unique_ptr<tenure> rules{};             ///< hooks for an actor that can move between nodes; may be null
-    std::shared_ptr<handler_history> history{};  ///< shared by all entities of one kind; otherwise null
+    std::shared_ptr<handler_history> history{};  ///< handler times shared by one entity kind; otherwise null
     work_figures* figures{nullptr};              ///< the actor's metrics, or null; see `actor_meter`
   };
 
@@ -97,9 +97,10 @@ class cell : public endpoint, public runnable {
   [[nodiscard]] actor_kernel::intake& intake() noexcept { return intake_; }
   [[nodiscard]] actor_meter& meter() noexcept { return intake_.meter(); }
   [[nodiscard]] actor_totals& totals() noexcept { return totals_; }
-  /// The number of queued messages that `meter` has counted. Any thread may call this.
+  /// The number of queued messages, for an actor that has metrics. Any thread may call this.
   [[nodiscard]] std::uint64_t measured_backlog() const noexcept;
-  /// True if the spawner chose the name. A generated name needs no check for duplicates.
+  /// True if the caller of `spawn` chose the name. Only such names are checked for duplicates; generated names are
+  /// unique.
   [[nodiscard]] bool has_chosen_name() const noexcept { return has_chosen_name_; }
   [[nodiscard]] level tree_level() const noexcept { return tree_level_; }
   [[nodiscard]] const std::shared_ptr<kernel_state>& shared_kernel() const noexcept { return kernel_; }
@@ -121,8 +122,8 @@ class cell : public endpoint, public runnable {
   void call_when_drained() noexcept {
     if (on_drained_countdown_ == 0) on_drained_countdown_ = on_drained_messages_max;
   }
-  /// Decodes the message for `receiver`. If decoding sends a message to this actor, that message is handled next, which
-  /// preserves the mailbox's order.
+  /// Decodes a remote message and sends it to `receiver`. If the receiver is this actor, the decoded message is handled
+  /// next, so it keeps its place in the mailbox. Returns why decoding failed, or an empty string.
   std::string decode_in_turn(undecoded_message& message, endpoint& receiver) noexcept;
 
  protected:
@@ -155,7 +156,8 @@ class cell : public endpoint, public runnable {
 
   [[nodiscard]] tell_outcome push(std::unique_ptr<envelope> item, send_mode mode);
   [[nodiscard]] bool is_decoding_here() const noexcept;
-  /// Makes the requested call of `on_drained` if that is possible now. Returns true if it was called.
+  /// Calls the actor's `on_drained`, unless the actor is waiting for its coroutines or is not running. Returns true if
+  /// it made the call.
   bool notify_drained() noexcept;
   /// True if the actor is neither starting nor stopping, and the next message (if any) may be handled inside `tell`.
   [[nodiscard]] bool may_run_on_sender() noexcept;
@@ -166,8 +168,8 @@ class cell : public endpoint, public runnable {
   const level tree_level_;
   const bool has_chosen_name_;
 
-  // The order of the following members matters. Senders read the first group for each message, and write to `mailbox_`,
-  // while the turn writes to the last group. Members that are seldom used keep these three in different cache lines.
+  // The following members are ordered to avoid false sharing. Senders read the first group and write to `mailbox_`,
+  // while the actor's turn writes to the last group. Seldom-used members lie in between, to separate their cache lines.
 
   // Any thread may use these members.
   std::atomic<const void*> decoding_thread_{nullptr};  // set during `decode_in_turn`
@@ -179,7 +181,7 @@ class cell : public endpoint, public runnable {
   mailbox mailbox_;
   watcher_set watchers_;
 
-  // Used mostly during a turn.
+  // The following members are used mostly by the thread that runs the actor's turn.
   actor_totals totals_;
   inbox inbox_;
   work_context work_;

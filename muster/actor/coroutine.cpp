@@ -11,7 +11,8 @@ namespace {
 
 constexpr message_type blocking_operation{"run_blocking", {}};
 
-/// One call of `run_blocking`. The destructor signals the owner, so the coroutine resumes even if the call never ran.
+/// One call of `run_blocking`. The destructor notifies the calling actor, so its coroutine resumes even if the call
+/// never ran.
 class blocking_call {
  public:
   blocking_call(std::shared_ptr<work_state> state, task function)
@@ -57,8 +58,8 @@ class blocking_call {
   trace_ptr trace_;
 };
 
-/// The child actor that runs one `run_blocking` call. It shares its owner's lease, and the owner's next instance cannot
-/// start while it runs. So an entity does not load its state while its predecessor still writes it.
+/// Runs one `run_blocking` call as a child of the calling actor, under that actor's lease. The caller cannot restart
+/// until this child has stopped, so a new instance of an entity never loads state that the old one is still writing.
 class blocking_caller final : public actor<std::monostate> {
  public:
   explicit blocking_caller(blocking_call call) noexcept : call_{std::move(call)} {}

@@ -64,7 +64,8 @@ std::vector<std::uint64_t> coroutine_set::drop_ended_instances() {
   for (const auto& [generation, retired] : retired_) {
     if (retired.coroutine_count == 0) ended.push_back(generation);
   }
-  // An instance's destructor is user code. `extract` ensures that the map is consistent when that code runs.
+  // Use `extract` instead of `erase`, so that the map is consistent when the instance's destructor, which is user code,
+  // runs.
   for (const std::uint64_t generation : ended) (void)retired_.extract(generation);
   return ended;
 }
@@ -88,7 +89,7 @@ void coroutine_set::label_new_entries(const message_type* operation) noexcept {
 
 void coroutine_set::resume_woken(const message_type*& operation, const std::function<bool()>& is_ending) {
   label_new_entries(operation);
-  // A coroutine that ends may wake others, so `woken_` can grow in this loop.
+  // Loop by index, because `woken_` can grow: a coroutine that ends may wake others.
   std::size_t resumed_count = 0;
   while (resumed_count < woken_.size() && !exception_ && !is_ending()) {
     const auto next = woken_[resumed_count++];

@@ -33,11 +33,12 @@ class coroutine_set {
     const message_type* operation{nullptr};  ///< for the log: what the actor was doing when the coroutine began
     work_context context{};
     const work_state* awaited{nullptr};           ///< valid while the coroutine waits
-    std::vector<std::shared_ptr<void>> tokens{};  ///< see `hold_until_ended`
+    std::vector<std::shared_ptr<void>> tokens{};  ///< released when the coroutine ends; see `hold_until_ended`
   };
   using position = std::list<entry>::iterator;
 
-  /// `context` is the actor's current work context. It is saved for each coroutine, and restored on resumption.
+  /// `context` holds the request and trace that the actor is working on. Each coroutine saves a copy, which is restored
+  /// when the coroutine resumes.
   coroutine_set(std::size_t size_max, work_context& context) noexcept : size_max_{size_max}, context_{context} {}
 
   [[nodiscard]] position add();
@@ -46,43 +47,45 @@ class coroutine_set {
   [[nodiscard]] bool empty() const noexcept { return entries_.empty(); }
   [[nodiscard]] std::size_t size() const noexcept { return entries_.size(); }
   [[nodiscard]] bool interleaves() const noexcept { return size_max_ > 1; }
-  /// The lowest nesting depth (`work_context::ask_depth`) among the coroutines, or 0 if there are none.
+  /// The lowest nesting depth that any of the coroutines gives its asks, or 0 if there is no coroutine.
   [[nodiscard]] std::uint8_t ask_depth_min() const noexcept;
-  /// True if all coroutines have stalled, as `stop_schedule` defines it.
+  /// True if every coroutine is in a long sleep or has long been waiting for an answer. `times` sets the thresholds.
   [[nodiscard]] bool has_stalled(const stop_schedule& times, instant now) const noexcept;
   /// Destroys all coroutines, and returns their number.
   std::size_t destroy_all() noexcept;
-  /// Keeps a copy of `token` until the present coroutines have ended.
+  /// Keeps a copy of `token` until all coroutines that exist now have ended, so that its destructor can signal their
+  /// end.
   void hold_until_ended(const std::shared_ptr<void>& token) {
     for (entry& waiting : entries_) waiting.tokens.push_back(token);
   }
 
-  /// Keeps `instance` alive until its coroutines end. Returns the latest deadline of its open requests, or
-  /// `instant::min()` if there is none.
+  /// Keeps a failed actor object, `instance`, alive until its coroutines end. Returns the latest deadline of its open
+  /// requests, or `instant::min()` if there is none.
   instant retire(std::uint64_t generation, std::shared_ptr<void> instance);
-  /// Destroys the coroutines of a retired instance, and returns their number.
+  /// Destroys the remaining coroutines of the replaced actor instance with this `generation`, and returns their number.
   std::size_t destroy_retired(std::uint64_t generation) noexcept;
   [[nodiscard]] bool is_retired(std::uint64_t generation) const noexcept { return retired_.contains(generation); }
-  /// Destroys the retired instances that have no coroutine left, and returns their generations.
+  /// Destroys the replaced actor instances whose last coroutine has ended, and returns their generation numbers.
   [[nodiscard]] std::vector<std::uint64_t> drop_ended_instances();
 
   void wake(position waiter) { woken_.push_back(waiter); }
   /// Stores a coroutine's exception for `resume_woken` to rethrow, unless one is already stored. The coroutine must not
   /// let the exception escape, because compilers disagree on who then destroys its frame.
   void handle_exception(std::exception_ptr exception) noexcept;
-  /// Resumes the woken coroutines until `is_ending` returns true. Call it after each `operation` of the actor. If a
-  /// coroutine fails, this sets `operation` to that coroutine's operation and rethrows the exception. The next call
-  /// resumes the remaining coroutines.
+  /// Resumes the woken coroutines until `is_ending` returns true. Call it after each handler or hook of the actor,
+  /// which `operation` names for the log. If a coroutine fails, this sets `operation` to that coroutine's operation and
+  /// rethrows the exception. The next call resumes the remaining coroutines.
   void resume_woken(const message_type*& operation, const std::function<bool()>& is_ending);
 
-  /// Holds back envelopes until no coroutine is left, even if `coroutines_max` would allow more.
+  /// Makes queued messages wait until all coroutines have ended, even if `coroutines_max` would allow more coroutines.
   void finish_first() noexcept { must_finish_ = true; }
-  /// True if new messages must wait. The current instance may have `size_max_` coroutines. Together with the retired
-  /// instances it may have twice as many, so that their old coroutines seldom delay new requests.
+  /// True if new messages must wait for coroutines to end. The actor's current instance may have `size_max_`
+  /// coroutines. The limit is doubled when counting those of replaced instances too, so that these seldom delay new
+  /// requests.
   [[nodiscard]] bool holds_back() const noexcept {
     return must_finish_ || entries_.size() - retired_count_ >= size_max_ || entries_.size() >= 2 * size_max_;
   }
-  /// The link to the first envelope in `inbox` that is not held back.
+  /// Returns the list pointer to the first envelope in `inbox` that need not wait for the coroutines.
   [[nodiscard]] envelope*& next_link(envelope*& inbox) const noexcept {
     return holds_back() && last_held_ != nullptr ? last_held_->next : inbox;
   }
@@ -102,13 +105,13 @@ class coroutine_set {
   work_context& context_;
   std::list<entry> entries_;  // oldest first
   std::vector<position> woken_;
-  std::map<std::uint64_t, retired_instance> retired_;  // by generation
-  std::size_t retired_count_{0};                       // the number of coroutines of all retired instances
+  std::map<std::uint64_t, retired_instance> retired_;  // replaced actor instances, by generation
+  std::size_t retired_count_{0};                       // how many coroutines belong to `retired_`
   bool has_ended_instance_{false};
   std::exception_ptr exception_;
   bool must_finish_{false};
-  // The last envelope that is known to be held back. It is remembered across requests, so that a long backlog is
-  // scanned only once.
+  // The last envelope in the inbox that is known to be waiting for the coroutines. The next scan starts after it, so
+  // that a long backlog is scanned only once.
   envelope* last_held_{nullptr};
 };
 

@@ -54,7 +54,8 @@ void dead_letters::log(const dead_letter& entry, std::string_view cause, std::ui
 
 void dead_letters::publish(const any_ref& to, const actor_kernel::message_type& type, dead_letter_reason reason,
                            std::string_view cause) {
-  // Some messages are expected to reach a stopped actor, such as an update for a subscriber that has just stopped.
+  // Record no dead letter for a message that is expected to reach a stopped actor, such as an update for a subscriber
+  // that has just stopped.
   if (reason == dead_letter_reason::stopped && type.skips_dead_letter) return;
   increment_count(reason);
   const dead_letter entry{to, type.log_name, reason};

@@ -13,7 +13,7 @@ bool is_same_actor(const endpoint& a, const endpoint& b) {
 
 std::strong_ordering compare_actors(const endpoint& a, const endpoint& b) {
   if (&a == &b) return std::strong_ordering::equal;
-  // Most comparisons are within one actor system, where the nodes are equal and need no lookup.
+  // Skip the lookup of the nodes in the usual case that both actors belong to the same local actor system.
   if (a.is_remote() || b.is_remote() || &a.kernel() != &b.kernel()) {
     if (const auto node_order = a.node() <=> b.node(); node_order != 0) return node_order;
   }

@@ -84,8 +84,8 @@ class endpoint {
   [[nodiscard]] virtual erased_acceptor find_acceptor(const message_type& type) const noexcept = 0;
 
   /// Queues an encoded message, and takes ownership unless it rejects the message. Returns `unsendable` if this
-  /// endpoint does not accept the type. An endpoint without turns of its own may decode the message in a turn of
-  /// `spare`.
+  /// endpoint does not accept the type. An endpoint that is not an actor, such as an ask, may have the actor `spare`
+  /// decode the message.
   [[nodiscard]] virtual tell_outcome offer_undecoded(std::unique_ptr<undecoded_message>& /*message*/, cell& /*spare*/) {
     return tell_outcome::unsendable;
   }
@@ -125,8 +125,8 @@ class endpoint {
   /// If this endpoint is the `reply_to` of an ask, fails that ask with the error; otherwise returns false. The asked
   /// actor calls this when the reply type cannot express the error.
   virtual bool try_fail_ask(const error&) { return false; }
-  /// If this endpoint is the `reply_to` of a `call` that was rejected before its handler ran, fails that ask with an
-  /// error that is safe to retry.
+  /// If this endpoint is the `reply_to` of an ask, fails that ask with an error that is safe to retry. Called when the
+  /// request is rejected before its handler runs.
   virtual void refuse_call(const error&) {}
 
   /// Creates the first pointer to a new endpoint. No other thread can see it yet, so this avoids an atomic increment.

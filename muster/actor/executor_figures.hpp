@@ -29,7 +29,8 @@ struct executor_figures {
 
   lane shared{};
   lane blocking{};
-  /// The number of turns that block a shared thread, for which the pool has added a thread. Not included in `shared`.
+  /// The number of turns that have held a shared thread so long that the pool has added a replacement thread. `shared`
+  /// does not count these turns.
   std::size_t blocked_turns{0};
   std::uint64_t slow_turns{0};
   std::vector<running_handler> handlers{};

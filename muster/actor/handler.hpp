@@ -22,8 +22,8 @@ void answer_with_error(const cell& handler_cell, const any_ref& reply_to, const 
 /// Fails the ask with `outcome_unknown` and the text of the handler's exception.
 void answer_with_exception(const cell& handler_cell, const any_ref& reply_to, const std::exception_ptr& exception);
 
-/// A guard whose destructor fails the ask, unless `settle` was called. That happens when a stop or a restart destroys
-/// the handler's coroutine.
+/// A guard that fails an ask if a stop or restart destroys the handler's coroutine before it has answered. `settle`
+/// disarms the guard.
 class owed_answer {
  public:
   explicit owed_answer(any_ref reply_to) noexcept : reply_to_{std::move(reply_to)} {}
@@ -129,7 +129,7 @@ void handle_and_answer(Handler& handler, actor_context<M>& self, A&& message, ac
 template <typename Handler, typename M, typename A>
 constexpr bool check_handler() {
   if constexpr (is_call<A>) {
-    return true;  // the wrapped request is another alternative, and is checked there
+    return true;  // a `call` only wraps a request, whose handler is checked separately
   } else if constexpr (is_variant<A>) {
     return []<typename... As>(std::type_identity<std::variant<As...>>) {
       return (check_handler<Handler, M, As>() && ...);

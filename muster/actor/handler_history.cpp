@@ -35,7 +35,8 @@ bool handler_history::refuses(const request_record& request, const message_type*
                               instant now) {
   int passes = 1;
   const entry known = entries_.with([&](std::vector<entry>& entries) {
-    // If a request starts an instance and then runs a blocking handler, it waits for a blocking thread twice.
+    // Count the wait for a blocking thread twice if the request first starts the actor and may then run a blocking
+    // handler.
     const auto is_blocking_handler = [](const entry& each) { return each.type != nullptr && each.blocking_votes > 0; };
     if (type == nullptr && std::ranges::any_of(entries, is_blocking_handler)) passes = 2;
     return entry_of(entries, type);
@@ -66,12 +67,13 @@ void handler_history::handle_blocking(const message_type* type) {
 }
 
 void handler_history::handle_answered(const request_record& request, instant now) {
-  // Skip the sample: a rejected ask cut the handler short.
+  // Do not record this handler's duration if one of its asks was rejected, because the handler then ended unusually
+  // early.
   if (request.has_refused_call.load(std::memory_order_relaxed)) return;
   const bool is_late = now >= request.time.deadline;
-  // Use a lower threshold during an overload (hysteresis). Load shedding keeps the waits at about a third of the
-  // timeout, and one slightly shorter wait must not end the overload. Otherwise all requests would be admitted again,
-  // until the called actor rejects their nested asks.
+  // Decide whether the handler's asks waited long in other mailboxes, with a lower threshold during an overload
+  // (hysteresis). Load shedding keeps these waits at about a third of the timeout. If one slightly shorter wait ended
+  // the overload, all requests would be admitted again, only to have their asks rejected.
   const duration nested_wait{request.nested_wait.load(std::memory_order_relaxed)};
   const bool has_queued =
       calls_limit_.is_overloaded() ? nested_wait > request.time.timeout() / 16 : have_calls_waited_long(request);
@@ -81,7 +83,7 @@ void handler_history::handle_answered(const request_record& request, instant now
   if (call_count != 0 && !has_queued) calls_limit_.handle_empty();
 
   const duration length = now - request.begun_at;
-  // The waits of concurrent calls overlap, so their sum may exceed the handler's duration.
+  // Cap the total wait of the handler's asks at the handler's duration, because the waits of concurrent asks overlap.
   const duration calls_wait = has_queued ? std::min(nested_wait, length) : duration{0};
   const duration lifetime = request.time.timeout();
   entries_.with([&](std::vector<entry>& entries) {

@@ -28,28 +28,30 @@ class handler_history {
   [[nodiscard]] static bool have_calls_waited_long(const request_record& request) noexcept {
     return duration{request.nested_wait.load(std::memory_order_relaxed)} > request.time.timeout() / 4;
   }
-  /// True if `refuses` must check every request, not only those that have waited long.
+  /// True if load shedding must now check every request, and not only the requests that have waited long in the
+  /// mailbox.
   [[nodiscard]] bool judges_all(instant now) const noexcept {
     return now < judges_all_until_.load(std::memory_order_relaxed);
   }
 
-  /// Returns true if the request should be rejected. Here and in `handle_blocking`, a null `type` means the start of a
-  /// new instance of the actor, rather than a message handler.
+  /// Returns true if the request should be rejected because recent handler times predict that it would wait too long
+  /// for its deadline. `type` is the request's message type, or null if the work is the start of a new actor instance.
   [[nodiscard]] bool refuses(const request_record& request, const message_type* type, const actor_executor& executor,
                              instant now);
 
-  /// Records that the handler for `type` has called `run_blocking`.
+  /// Records that the handler for `type` has called `run_blocking`. A null `type` stands for the start of the actor.
   void handle_blocking(const message_type* type);
   void handle_answered(const request_record& request, instant now);
-  /// Called when a request has waited in its mailbox too long to be answered in time.
+  /// Records that a request has waited too long to be answered in time. This lowers the accepted wait for a blocking
+  /// thread.
   void handle_missed(const request_record& request) noexcept { blocking_limit_.handle_missed(request); }
   void handle_call_refused(const request_record& request) noexcept { calls_limit_.handle_missed(request); }
 
   std::atomic<std::uint32_t> open_calls{0};  ///< the handlers' unanswered asks; see `ask_origin`
 
  private:
-  /// The minimum of the last three samples, so that a few slow requests cause no load shedding. The samples expire
-  /// after a pause.
+  /// Estimates a duration as the minimum of its last three samples, so that a few slow requests cause no load shedding.
+  /// The estimate drops to 0 if no new sample arrives for a while.
   class recent_time {
    public:
     void add(duration sample, instant now, duration lifetime) noexcept;
@@ -72,9 +74,11 @@ class handler_history {
 
   guarded<std::vector<entry>> entries_;
   std::atomic<instant> judges_all_until_{instant::min()};  // written under the lock of `entries_`
-  /// A request often makes several blocking calls in a row, so each may wait only a quarter of the remaining time.
+  /// Limits the wait for a blocking thread. During an overload it is a quarter of the request's remaining time, because
+  /// a request often makes several blocking calls in a row.
   wait_limit blocking_limit_{/*overloaded_divisor=*/4};
-  /// Stricter than the limit of the callees' mailboxes, so that a request is rejected before its nested asks would be.
+  /// Limits how long a handler's own asks may wait in other actors' mailboxes. It is stricter than those actors' limit,
+  /// so that a request is rejected before its handler starts, and not halfway through.
   wait_limit calls_limit_{/*overloaded_divisor=*/3};
 };
 

@@ -19,7 +19,7 @@ class cell;
 struct message_type;
 struct work_figures;
 
-/// One run of a handler that is measured or traced. It feeds the metrics, and calls the `trace_hooks`. The handler's
+/// One run of a handler that has metrics or a trace. It feeds the metrics, and calls the `trace_hooks`. The handler's
 /// coroutines share it through their `work_context`, so it lasts until the last of them has ended. Only the actor's
 /// turns use it.
 class handler_run final : public boost::intrusive_ref_counter<handler_run, boost::thread_unsafe_counter>,
@@ -28,18 +28,20 @@ class handler_run final : public boost::intrusive_ref_counter<handler_run, boost
   struct subject {
     const message_type& type;
     work_figures* figures{nullptr};    ///< null if the run is traced but has no metrics
-    instant queued_at{instant_never};  ///< unset if the message arrived before the actor was measured
+    instant queued_at{instant_never};  ///< unset if the message arrived before the actor had metrics
     instant deadline{instant_never};
   };
 
-  /// Starts timing the handler, as part of the current trace. The hook `on_start` may replace that trace.
+  /// Starts timing the handler, as part of the current trace. It also calls `trace_hooks::on_start`, which may replace
+  /// that trace.
   handler_run(cell& actor, const subject& work);
   handler_run(const handler_run&) = delete;
   handler_run& operator=(const handler_run&) = delete;
   ~handler_run();
 
-  /// Records the outcome; later calls are ignored. If it is never called, the destructor records `handled` or `late`.
-  /// For a rejected request it only ends the span, because `instruments::handle_refusal` does the counting.
+  /// Records the handler's outcome; later calls are ignored. Without a call, the destructor records `handled` or
+  /// `late`. A rejected request is not counted here, but by `instruments::handle_refusal`; only its trace span is
+  /// ended.
   void finish(request_outcome outcome) noexcept;
 
  private:
@@ -56,7 +58,7 @@ class handler_run final : public boost::intrusive_ref_counter<handler_run, boost
   std::unique_ptr<handler_span> span_;  // null unless there is a trace and a hook
 };
 
-/// The type's name for logs and traces. For a `call`, it is the name of the wrapped request.
+/// The type's name for logs and traces. For the wrapper `call<Request>`, it is the name of `Request`.
 [[nodiscard]] std::string_view shown_name(const message_type& type) noexcept;
 
 }  // namespace muster::actor_kernel

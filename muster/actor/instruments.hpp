@@ -11,7 +11,7 @@ namespace muster::actor_kernel {
 
 /// The metrics, trace hooks and overload log of an actor system; see docs/internals/adr/0043. Thread-safe.
 struct instruments {
-  /// Records a rejected message. If the actor is not measured, `receiver` is null and the log shows `path`.
+  /// Records a rejected message. If the actor has no metrics, `receiver` is null and the log shows `path`.
   void handle_refusal(work_figures* receiver, std::string_view path, request_outcome reason) {
     if (receiver != nullptr) receiver->count(reason);
     if (reason == request_outcome::stopped) return;
@@ -19,7 +19,7 @@ struct instruments {
     overloads.handle_refusal(to_string(receiver->kind), receiver->name, reason);
   }
 
-  const std::function<instant()> clock;  ///< see `actor_executor::clock_for_senders`
+  const std::function<instant()> clock;  ///< a fast, slightly imprecise clock for the metrics
   const trace_hooks hooks;
   overload_log overloads;
   figure_table<work_figures> figures{};

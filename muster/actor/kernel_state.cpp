@@ -178,7 +178,7 @@ kernel_state::shutdown_step kernel_state::advance_shutdown(directory& locked) {
   }
   if (locked.current_phase != phase::stopping_system) return {};
   if (locked.system_actors.empty()) {
-    if (!locked.user_actors.empty()) return {};  // only possible after a timeout
+    if (!locked.user_actors.empty()) return {};  // wait for user actors that did not stop in time
     locked.current_phase = phase::stopped;
     return {.targets = {}, .is_finished = true};
   }
@@ -256,7 +256,8 @@ result<void> kernel_state::shutdown(duration timeout) {
     // Give the log a moment to flush. If the log blocks for longer, the actor system's destructor waits for it.
     (void)executor_.wait(stopped_, deadline_after(executor_.now(), std::chrono::seconds{1}));
   }
-  // Read the shared result, because another waiting thread, as in `node::run`, may have timed out first.
+  // Read the failure from the shared state, because another thread that waits for the shutdown, such as `node::run`,
+  // may have timed out first and stored it.
   auto failure = directory_.with([](const directory& locked) { return locked.stop_failure; });
   if (failure) return fail(*std::move(failure));
   return {};

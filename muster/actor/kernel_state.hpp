@@ -81,7 +81,8 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   [[nodiscard]] result<void> add(const boost::intrusive_ptr<cell>& added_cell);
   /// Frees the cell's path and drops the directory's reference to it.
   void remove(const cell& stopped);
-  /// Called after the cell's watchers were notified. Advances a shutdown in progress.
+  /// Called when an actor has stopped and its watchers were notified. If a shutdown is in progress, starts its next
+  /// step.
   void handle_ended(cell& stopped);
   /// Fails all asks to actors on that node.
   void handle_unreachable(const actor_node& unreachable_node);
@@ -93,7 +94,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   /// A search for a specific incarnation ignores mounts.
   void add_mount(std::string prefix, std::weak_ptr<mount> handler);
   /// The live actor or ask with this path and incarnation, or null. `any_incarnation` matches any actor at the path. If
-  /// `add_mount` has assigned the address to a mount, returns the result of `mount::find` instead.
+  /// a handler from `add_mount` is responsible for the address, that handler supplies the result.
   [[nodiscard]] endpoint_ptr find(std::string_view path, actor_incarnation incarnation) const;
   /// The actor that is currently at that path, or null.
   [[nodiscard]] endpoint_ptr find(std::string_view path) const;
@@ -105,10 +106,11 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   // The following members are used by `settle`.
   /// The actors below /user that are busy or may have coroutines, oldest first.
   [[nodiscard]] std::vector<boost::intrusive_ptr<cell>> active_user_actors(placed_actors placed) const;
-  /// True while `settle` waits for open requests to finish. Requests from other nodes are then rejected, so that they
-  /// go to another instance.
+  /// True while a graceful stop (`settle`) waits for open requests to finish. New requests from other nodes are then
+  /// rejected, so that they go to another instance of the service.
   [[nodiscard]] bool is_settling() const noexcept { return settlers.load(std::memory_order_relaxed) != 0; }
-  /// Returns the schedule of the shutdown in progress. If there is none, returns a schedule that starts now.
+  /// Returns the deadlines of the shutdown in progress. If there is none, returns those of a shutdown that would start
+  /// now.
   [[nodiscard]] stop_schedule stop_times(std::optional<duration> timeout = {}) const;
   std::atomic<std::size_t> settlers{0};
   std::atomic<std::size_t> owed_answers{0};  ///< the number of requests from other nodes that still await an answer
@@ -119,9 +121,10 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   /// Sets a function that the first `begin_shutdown` calls. Set it before any other thread uses the system.
   void on_shutdown(std::function<void()> callback) { on_shutdown_ = std::move(callback); }
   [[nodiscard]] bool has_stopped() const noexcept { return stopped_.load(std::memory_order_acquire); }
-  /// Begins the shutdown if necessary and waits for it. It follows the `stop_schedule`. After 95% of `timeout`,
-  /// the system actors (those made by `spawn_system`) stop even if user actors are busy; stopping them makes the node
-  /// leave its cluster. After `timeout`, the call stops waiting and names the busy actors in a `timed_out` error.
+  /// Begins the shutdown if necessary and waits for it. `stop_schedule` divides `timeout` among the steps. After 95% of
+  /// `timeout`, the system actors (those made by `spawn_system`) stop even if user actors are busy; stopping them makes
+  /// the node leave its cluster. After `timeout`, the call stops waiting and names the busy actors in a `timed_out`
+  /// error.
   [[nodiscard]] result<void> shutdown(duration timeout);
   /// After a shutdown, waits for the last write to the log. The log may then be destroyed.
   void wait_for_log();
@@ -132,15 +135,15 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
 
   enum class phase : std::uint8_t {
     running,
-    leaving,  ///< actors run until other nodes stop sending and `settle` is done
+    leaving,  ///< actors run until other nodes stop sending and the open requests are finished
     stopping_user,
     finishing_sends,  ///< the user actors' last messages are on their way to other nodes
     stopping_system,
     stopped,
   };
   struct directory {
-    // The keys point into the cells' paths. If several cells have the same path, all but one are superseded (see
-    // `life_driver::is_superseded`).
+    // All actors by path; the keys point into the cells. A path can occur more than once, because the child of a
+    // replaced parent instance may still be running when a new actor takes its name (`life_driver::is_superseded`).
     std::unordered_multimap<std::string_view, boost::intrusive_ptr<cell>, path_hash> by_path;
     // These two lists hold only top-level actors.
     cell_list user_actors;
@@ -167,7 +170,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   void fail_asks(const std::function<bool(const pending_ask&)>& matches, const error& cause);
   void add_observer(observer_key key, std::function<void()> on_change);
   void remove_observer(observer_key key);
-  /// Returns copies of the path's callbacks, to be called after the lock is released.
+  /// Returns copies of the callbacks that observe `path`, so that the caller can run them after releasing the lock.
   [[nodiscard]] static std::vector<std::function<void()>> observers_of(const directory& locked, std::string_view path);
 
   /// Returns the next step of the shutdown. The step is empty while the shutdown waits for an actor to stop.

@@ -23,15 +23,15 @@ class envelope : public short_lived {
 
   /// Hands the content to the actor, during its turn. Propagates the actor's exceptions.
   virtual void deliver(cell& to) = 0;
-  /// The message's type, or null for a signal. An undelivered signal is not a dead letter.
+  /// The message's type, or null for a signal (an internal notice, which never becomes a dead letter).
   [[nodiscard]] virtual const message_type* type() const noexcept { return nullptr; }
 
-  /// True if the sender has obeyed backpressure. Even a full mailbox accepts such a message, because the sender cannot
-  /// resend it.
+  /// True if even a full mailbox must accept this message, because its sender has obeyed backpressure and cannot resend
+  /// it.
   [[nodiscard]] virtual bool has_credit() const noexcept { return false; }
-  /// True for a signal that must not overtake messages that are held for the actor's next instance.
+  /// True for an internal signal that must stay behind earlier messages while these wait for the actor to restart.
   [[nodiscard]] virtual bool waits_with_messages() const noexcept { return false; }
-  /// True for a signal that is delivered even while the actor's coroutines hold back the envelopes before it.
+  /// True for an internal signal that skips ahead of the messages that are waiting for the actor's coroutines to end.
   [[nodiscard]] virtual bool overtakes(const cell& /*to*/) const noexcept { return false; }
 
   /// Called when the receiver has stopped and will not handle this message.
@@ -40,11 +40,12 @@ class envelope : public short_lived {
   envelope* next{nullptr};
   request_ptr request;  ///< null unless the message is the request of an ask
   trace_ptr trace;      ///< the sender's trace, or null
-  /// When the message was sent, or when it arrived from another node. It may be unset if the receiver is not measured.
+  /// When the message was sent, or when it arrived from another node. It may be unset if the receiver has no metrics.
   instant queued_at{instant_never};
-  bool is_counted{false};  ///< the receiver's `actor_meter` has counted this message
-  bool is_encoded{false};  ///< if true, `deliver` only decodes; see `cell::decode_in_turn`
-  /// True for a message that is addressed to a singleton or an entity by key, so that a later instance may handle it.
+  bool is_counted{false};  ///< true if the receiver's metrics count this message as queued
+  bool is_encoded{false};  ///< true for a remote message that `deliver` decodes instead of handling
+  /// True if the actor's next instance may handle this message, because it is addressed to a singleton or an entity and
+  /// not to one instance.
   bool outlives_instance{false};
 };
 
@@ -64,7 +65,7 @@ class mailbox {
   enum class push_result : std::uint8_t {
     queued,
     wake,    ///< queued, and the reader was idle: the caller must schedule a turn
-    closed,  ///< the caller keeps the envelope
+    closed,  ///< not queued, because the mailbox is closed: the caller still owns the envelope
   };
   /// Adds an envelope. Any thread may call it.
   [[nodiscard]] push_result push(envelope& item) noexcept {
@@ -100,13 +101,14 @@ class mailbox {
   [[nodiscard]] close_result close() noexcept;
   [[nodiscard]] bool is_idle() const noexcept { return top_.load(std::memory_order_acquire) == idle_mark(); }
   [[nodiscard]] bool closed() const noexcept { return top_.load(std::memory_order_acquire) == closed_mark(); }
-  /// The number of `push` calls whose envelope had `is_counted` set.
+  /// The number of pushed messages that count in the actor's metrics (`envelope::is_counted`).
   [[nodiscard]] std::uint64_t counted_pushes() const noexcept {
     return counted_pushes_.load(std::memory_order_relaxed);
   }
 
  private:
-  // Sentinel values for `top_`. They are numbers, so that they are the same in every shared library.
+  // Sentinel values for `top_`. They are fixed numbers and not addresses of objects, so that they are the same in every
+  // shared library.
   // NOLINTBEGIN(performance-no-int-to-ptr): they are never dereferenced
   static envelope* idle_mark() noexcept { return reinterpret_cast<envelope*>(alignof(envelope)); }
   static envelope* closed_mark() noexcept { return reinterpret_cast<envelope*>(2 * alignof(envelope)); }
@@ -115,7 +117,7 @@ class mailbox {
 
   /// The newest envelope, `idle_mark()` or `closed_mark()`. Null if the mailbox is empty and the reader is not idle.
   alignas(2 * sizeof(std::uint64_t)) std::atomic<envelope*> top_{nullptr};
-  /// The alignment of `top_` puts this counter in the same cache line, which a sender writes anyway.
+  /// This counter is cheap to update, because it shares a cache line with `top_`, which each sender writes anyway.
   std::atomic<std::uint64_t> counted_pushes_{0};
 };
 

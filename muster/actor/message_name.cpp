@@ -17,8 +17,8 @@ auto& names_of_differing_types() {
 }
 
 /// Detects types that are local to a source file. GCC's `type_info` distinguishes two such types with the same name,
-/// but Clang's does not. The markers are the Itanium ABI's for an unnamed namespace and for a type inside a function,
-/// and Clang's for an unnamed type.
+/// but Clang's does not. So this function searches the mangled name for the Itanium ABI's marks of an unnamed namespace
+/// or a function-local type, and for Clang's mark of an unnamed type.
 bool is_private_to_its_file(std::string_view mangled_name) {
   constexpr std::array marks{"_GLOBAL__N", "IZL", "IZN", "$_"};
   return std::ranges::any_of(marks, [&](const char* mark) { return mangled_name.find(mark) != mangled_name.npos; });

@@ -15,7 +15,8 @@ class mount {
   mount& operator=(const mount&) = delete;
   virtual ~mount() = default;
 
-  /// The endpoint for the part of a path after the prefix, or null.
+  /// Returns the endpoint for `suffix`, the part of an actor path after this mount's prefix. Returns null if there is
+  /// none.
   [[nodiscard]] virtual endpoint_ptr find(std::string_view suffix) = 0;
 };
 

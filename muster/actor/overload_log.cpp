@@ -6,7 +6,8 @@
 
 namespace muster::actor_kernel {
 
-/// Receives an overload's timer. It is an endpoint only because timers require one, and accepts no messages.
+/// The target of the timer that checks whether an overload has ended. It is an endpoint only because timers require
+/// one, and accepts no messages.
 class overload_log::alarm final : public stopped_target {
  public:
   alarm(overload_log& owner, receiver overloaded)

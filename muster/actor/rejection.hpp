@@ -9,7 +9,8 @@
 /// call them while holding a lock.
 namespace muster::actor_kernel {
 
-/// The name of a message without the suffix that a `call` or its reply adds.
+/// Returns a message's name as the user declared it, without the suffix "#c" or "#r" that marks an ask's request or
+/// reply.
 [[nodiscard]] std::string_view declared_part(std::string_view type_name) noexcept;
 
 /// The error of an ask whose request for `to` has become a dead letter. `cause` is the receiving node's explanation.

@@ -62,8 +62,8 @@ void remote_target::handle_ref_received() {
     decoding->reply_to_ = this;
   }
   if (owes_answer_.exchange(true, std::memory_order_relaxed)) return;
-  // A graceful stop (`settle`) waits for all owed answers, except for requests that reach a singleton or an entity
-  // after the stop has begun. A steady stream of such requests would keep the stop from finishing.
+  // Make a graceful stop wait for this request's answer, unless the request reached a singleton or an entity after the
+  // stop began. A steady stream of such requests would keep the stop from finishing.
   delays_stop_ = asked_path_.empty() || !kernel_->is_settling();
   if (delays_stop_) ++kernel_->owed_answers;
 }
@@ -118,7 +118,7 @@ void report_unanswered(const kernel_state& kernel, const actor_address& asker, s
     const std::optional<unanswered_reason> reason_;
     const error& cause_;
   };
-  // If the notice is lost, the ask fails at its timeout.
+  // Ignore a failure to send this notice, because the ask then still fails at its timeout.
   if (const auto route = kernel.route()) (void)route->tell(asker, notice{asked_path, reason, cause});
 }
 
@@ -134,7 +134,8 @@ tell_outcome remote_target::send(const outbound_message& message, const message_
 }
 
 tell_outcome remote_target::refuse(const message_type& type, on_refusal refusal_mode, tell_outcome outcome) {
-  if (refusal_mode == on_refusal::report) return outcome;  // the sender may still answer in another way
+  // If the sender gets the failure reported, do not fail the remote ask: the sender may still send a different answer.
+  if (refusal_mode == on_refusal::report) return outcome;
   const std::string cause = cause_of(outcome, *this);
   kernel_->dead_letter_sink().publish(refs::any(this), type, reason_of(outcome), cause);
   if (outcome != tell_outcome::unreachable && owes_answer_.load(std::memory_order_relaxed)) {

@@ -27,9 +27,10 @@ class outbound_message {
   /// True if this message must not overtake any earlier message to the same node, not even a large one for another
   /// actor.
   [[nodiscard]] virtual bool is_barrier() const { return false; }
-  /// True if the message was already accepted into another queue. A full mailbox must then accept it too.
+  /// True if even a full mailbox must accept the message, because another queue has already accepted it from its
+  /// sender.
   [[nodiscard]] virtual bool has_credit() const { return false; }
-  /// The record of the ask, if the message is a request. Otherwise null.
+  /// The ask's number and deadline if the message is the request of an ask, and otherwise null.
   [[nodiscard]] virtual const actor_kernel::request_record* request() const { return nullptr; }
   /// The sender's trace, or null.
   [[nodiscard]] virtual const actor_kernel::shared_trace* trace() const { return actor_kernel::trace_here().get(); }
@@ -98,12 +99,13 @@ namespace actor_kernel {
 /// The path prefix of the refs that `ask` creates to receive the answer (`reply_to`).
 inline constexpr std::string_view ask_path_prefix = "/system/ask/";
 [[nodiscard]] std::string ask_path(std::uint64_t number);
-/// The name of the message that reports a dropped `reply_to`: see `remote_target::handle_ref_received`. Its content is
-/// the path of the singleton or entity that was asked, or empty. A further byte is an `unanswered_reason`.
+/// The name of the message that tells a remote asker that its `reply_to` will get no answer. The message holds the path
+/// of the singleton or entity that was asked, which may be empty, and optionally one byte with an `unanswered_reason`.
 inline constexpr std::string_view unanswered_name = "muster.unanswered";
-/// Why a remote ask gets no answer. On the wire, `refused` is followed by the handler's `errc` (one byte), the error
-/// message, and the byte 1 if no handler has seen the request. Release 0.2.0 ignores all three, and 0.3.0 ignores the
-/// last. Since 0.8.0, `beyond_limit` is followed by an error message.
+/// Why a remote ask gets no answer. On the wire, more fields follow two of the values:
+/// - `refused`: the handler's `errc` (one byte), the error message, and the byte 1 if no handler has seen the request.
+///   Release 0.2.0 ignores all three fields, and 0.3.0 ignores the last.
+/// - `beyond_limit`: an error message, since release 0.8.0.
 enum class unanswered_reason : std::uint8_t { unsendable, beyond_limit, refused };
 
 /// Tells a remote asker that this copy of its `reply_to` will not be answered. `cause` is not sent if the reason is
@@ -142,13 +144,13 @@ class remote_target : public endpoint {
   [[nodiscard]] tell_outcome send(const outbound_message& message, const message_type& type, on_refusal refusal_mode);
 
  private:
-  /// Records that this process no longer owes an answer.
+  /// Records that this process no longer has to answer the remote ask that this endpoint represents.
   void discharge() noexcept;
 
   const std::shared_ptr<kernel_state> kernel_;
   const actor_address address_;
   std::atomic<bool> owes_answer_{false};
-  bool delays_stop_{false};  // the owed answer counts in `kernel_state::owed_answers`
+  bool delays_stop_{false};  // true if a graceful stop waits for the answer; see `kernel_state::owed_answers`
   std::string asked_path_;
 };
 

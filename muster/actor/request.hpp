@@ -44,7 +44,7 @@ concept names_reply = !requires {
 template <typename T>
 concept askable = request_message<T> || names_reply<T>;
 
-/// A message that an actor of M accepts, but that has no answer.
+/// A message type that an actor with message type M accepts, but that cannot be asked because it has no reply.
 template <typename T, typename M>
 concept one_way_message = accepts_message<M, T> && !askable<T>;
 inline constexpr deletion_reason no_reply{
@@ -54,7 +54,7 @@ template <typename Request>
 struct answer_to : std::type_identity<reply_of<Request>> {};
 template <names_reply Request>
 struct answer_to<Request> : std::type_identity<typename Request::reply> {};
-/// The type of the answer, for either kind of request.
+/// The type of a request's answer, taken from its `reply` type or from its `reply_to` member.
 template <askable Request>
 using answer_type = typename answer_to<Request>::type;
 
@@ -76,7 +76,8 @@ struct derived_name {
   static constexpr std::string_view value{stored.text, stem == 0 ? 0 : sizeof stored.text};
 };
 
-/// The reply to a `call`. This wrapper supplies the `message_name`, so any serialisable type can be a reply.
+/// Wraps the answer to a request that declares a `reply` type. The wrapper supplies the `message_name`, so any
+/// serialisable type can be a reply.
 template <typename Request>
 struct call_reply {
   static constexpr std::string_view message_name = derived_name<Request, '#', 'r'>::value;
@@ -89,7 +90,7 @@ struct call {
   static constexpr std::string_view message_name = derived_name<Request, '#', 'c'>::value;
   Request content;
   actor_ref<call_reply<Request>> reply_to;
-  /// The request's start and deadline, for nodes of release 0.4.0, which have no `request_record`.
+  /// The request's start and deadline. They are needed here for nodes of release 0.4.0, which send no `request_record`.
   request_time time{};
 };
 
@@ -103,7 +104,7 @@ inline constexpr bool is_call = false;
 template <typename Request>
 inline constexpr bool is_call<call<Request>> = true;
 
-/// Appends `call<A>` to the variant for each A that names its reply.
+/// Appends the wrapper `call<A>` to the variant for each A that declares a `reply` type.
 template <typename Variant, typename... As>
 struct add_calls : std::type_identity<Variant> {};
 template <typename... Ms, typename A, typename... As>
@@ -116,12 +117,12 @@ template <typename M>
 struct calls_added : std::conditional<names_reply<M>, std::variant<M, call<M>>, M> {};
 template <typename... Ms>
 struct calls_added<std::variant<Ms...>> : add_calls<std::variant<Ms...>, Ms...> {};
-/// M, extended by a `call` for each of its alternatives that declares a `reply` type.
+/// The message type M, plus the wrapper `call<A>` for each alternative A that declares a `reply` type.
 template <typename M>
 using with_calls = typename calls_added<M>::type;
 
-/// Like `select_acceptor`, but also accepts the `call` of each request type. An endpoint that only forwards messages
-/// uses it, because it cannot know whether the final actor answers calls.
+/// Like `select_acceptor`, but also accepts `call<Request>`, the wrapper in which an ask sends a request. It is for
+/// endpoints that only forward messages, and so cannot know whether the final actor accepts that wrapper.
 template <typename M, typename Endpoint>
 [[nodiscard]] erased_acceptor select_acceptor_with_calls(const message_type& type) noexcept {
   const auto found = select_acceptor<M, Endpoint>(type);
@@ -132,7 +133,7 @@ template <typename M, typename Endpoint>
   }
 }
 
-/// Returns the error for asking an actor that accepts the request's type but not its `call`, and so cannot answer.
+/// Returns the error for an ask whose target accepts the request's type only through `tell`, and has no way to answer.
 [[nodiscard]] error unanswerable(const endpoint& target, const message_type& request);
 
 /// Returns a `make_request` function for `ask`, which sets `request.reply_to`. It may be called only once.

@@ -7,8 +7,8 @@
 namespace muster::actor_kernel {
 namespace {
 
-/// How often a waiting sender polls for room. A send queue holds megabytes, so it does not run empty in this time.
-/// Unlike notifications from the queues, polling adds no cost to each message.
+/// How often a sender under backpressure polls for free space in the queue. The interval is too short for a send queue,
+/// which holds megabytes, to run empty. Polling is used because notifications would add a cost to each message.
 constexpr duration room_check_interval = std::chrono::milliseconds{1};
 
 result<void> no_room() {

@@ -10,15 +10,16 @@
 namespace muster::actor_kernel {
 namespace {
 
-/// The most rounds that `settle` waits for. In each round, a chain of messages advances by at least one actor.
+/// How many times a graceful stop waits for the work that is currently open (one *round*). Several rounds are needed
+/// because handling a message may send another; each round follows such a chain by at least one actor.
 constexpr int settling_rounds_max = 8;
-/// How many rounds in a row must find no work. One is not enough, because an actor may get a message just after the
-/// round has found it idle.
+/// How many consecutive checks (rounds) must find all actors idle before the wait ends. One is not enough, because an
+/// actor may get a message just after the round has found it idle.
 constexpr int idle_rounds_needed = 2;
 constexpr duration poll_interval = std::chrono::milliseconds{5};
 
-/// The events of the `settler` actor. A *probe* checks whether any coroutine is still making progress. Unlike a round,
-/// it does not wait for the coroutines.
+/// The events of the `settler`, the actor that waits for open work during a graceful stop. A *round* waits until the
+/// current work is done. A *probe* only checks whether any coroutine is still making progress.
 enum class settling_event : std::uint8_t { round_ended, probe_due, probe_ended, timeout };
 
 struct settling_step {
@@ -75,7 +76,8 @@ class probe_signal final : public envelope {
   const stop_schedule times_;
 };
 
-/// Keeps `is_settling` true while it exists. The destructor calls `on_done`, no matter why the settler stops.
+/// Keeps `kernel_state::is_settling` true while a graceful stop waits for open work. The destructor calls `on_done`, so
+/// the call happens however the wait ends.
 class settling_scope {
  public:
   settling_scope(std::shared_ptr<kernel_state> kernel, std::function<void()> on_done) noexcept
@@ -100,7 +102,8 @@ class settler final : public actor<settling_step> {
       : scope_{std::move(scope)}, times_{times}, placed_{placed} {}
 
   void on_start(context& self) override {
-    // Limit the wait for owed answers: an actor may keep a `reply_to` forever, and the asker's timeout is unknown here.
+    // Limit the wait for the answers to other nodes' requests, because an actor may keep a `reply_to` forever. Use the
+    // default timeout, since the asker's own is unknown here.
     owed_until_ = self.now() + default_ask_timeout;
     self.after(times_.settled_by - self.now(), {settling_event::timeout});
     self.after(times_.patient_until - self.now(), {settling_event::probe_due});
@@ -137,13 +140,13 @@ class settler final : public actor<settling_step> {
     for (const auto& active : kernel.active_user_actors(placed_)) {
       if (active->is_busy()) round->has_found_work = true;
       // Send two signals. The first skips the queue, to find the coroutines that are running now. The second waits
-      // behind the queued messages, so that the round covers those too.
+      // behind the queued messages, so that the stop waits for those too.
       for (const bool waits : {false, true}) active->signal(std::make_unique<round_signal>(round, waits));
     }
   }
 
-  /// Checks each active actor for coroutines that have not stalled. The probe ends only when each busy actor has
-  /// handled its queued messages.
+  /// Starts a check of whether any active actor has a coroutine that is still making progress. The check ends only when
+  /// each busy actor has handled its queued messages.
   void begin_probe(context& self) const {
     const auto probe = std::make_shared<settling_round>(self.self(), settling_event::probe_ended);
     for (const auto& active : self.kernel_cell().kernel().active_user_actors(placed_)) {

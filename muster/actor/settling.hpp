@@ -10,7 +10,7 @@ namespace muster::actor_kernel {
 
 class kernel_state;
 
-/// Whether `settle` also waits for the *placed* actors: singletons, entities and their children.
+/// Whether a graceful stop (`settle`) also waits for the *placed* actors: singletons, entities and their children.
 enum class placed_actors : std::uint8_t { left_out, included };
 
 /// Lets the user actors finish their accepted work before any of them is stopped. Calls `on_done` once, on any thread,

@@ -35,7 +35,7 @@ class stopped_endpoint final : public stopped_target {
  public:
   using stopped_target::stopped_target;
 
-  /// Refuses the message. `select_acceptor` requires the name `accept`.
+  /// Rejects the message. The function is named `accept` only because `select_acceptor` requires that name.
   template <typename A>
   static tell_outcome accept(endpoint& to, A&&, send_mode mode) {
     return static_cast<stopped_endpoint&>(to).refuse(type_of<A>, mode.refusal);

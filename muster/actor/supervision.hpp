@@ -26,8 +26,8 @@ struct supervision {
   /// The delay before the new instance is created. Messages stay queued during this time.
   duration backoff{0};
   bool is_unchosen{false};  ///< internal: true if the user left `spawn_options::on_failure` at its default
-  /// Internal, set by `offer`: after an exception, the failed instance is kept until its other coroutines have
-  /// finished.
+  /// Internal: if true, an instance that has thrown an exception is kept until its other coroutines have finished. It
+  /// is set for services that are started with `offer`.
   bool spares_coroutines{false};
 };
 

@@ -5,8 +5,8 @@
 namespace muster::actor_kernel {
 
 void timer_queue::set_alarm(state& locked) {
-  // Never postpone the alarm. If the earliest timer was cancelled, the alarm goes off too soon. That is harmless: `run`
-  // finds no expired timer and sets the next alarm.
+  // Only move the executor's wake-up (the alarm) to an earlier time. If the earliest timer was cancelled, the alarm
+  // goes off too soon. That is harmless: `run` finds no expired timer and sets the next alarm.
   if (locked.timers.empty() || locked.timers.begin()->first.due >= locked.alarm) return;
   locked.alarm = locked.timers.begin()->first.due;
   // We hold the lock during `wake_at`, so that one thread cannot overwrite another thread's earlier alarm with a later
@@ -17,14 +17,14 @@ void timer_queue::set_alarm(state& locked) {
 void timer_queue::add(const timer_key& key, endpoint_ptr target) {
   state_.with([&](state& locked) {
     if (locked.closed) return;
-    // Timers with equal delays arrive in order, so the hint avoids a search.
+    // Try to insert at the end, which avoids a search: among timers with equal delays, the newest is due last.
     locked.timers.emplace_hint(locked.timers.end(), key, std::move(target));
     set_alarm(locked);
   });
 }
 
 void timer_queue::cancel(const timer_key& key) {
-  // The entry may hold the last reference to the timer's target, whose destructor should not run under the lock.
+  // Destroy the entry after releasing the lock, because it may hold the last reference to the timer's target.
   timer_map::node_type cancelled;
   state_.with([&](state& locked) { cancelled = locked.timers.extract(key); });
 }
@@ -40,7 +40,8 @@ void timer_queue::close() {
 
 void timer_queue::run() noexcept {
   const instant now = executor_.now();
-  // Take one timer at a time, because a target may add another that is due before the rest; see `ask_table`.
+  // Take one expired timer at a time, because its handler may add a timer that is due before the rest, as `ask_table`
+  // does.
   const auto take_expired = [&](state& locked) -> timer_map::node_type {
     const auto first = locked.timers.begin();
     if (first != locked.timers.end() && first->first.due <= now) return locked.timers.extract(first);

@@ -33,7 +33,7 @@ class timer_queue final : public runnable, public std::enable_shared_from_this<t
       std::map<timer_key, endpoint_ptr, std::less<>, short_lived_allocator<std::pair<const timer_key, endpoint_ptr>>>;
   struct state {
     timer_map timers;
-    /// The time of the alarm, or `instant_never` if none is set. It is never later than the earliest timer.
+    /// When the executor will next call `run`, or `instant_never`. It is never later than the earliest timer.
     instant alarm{instant_never};
     bool closed{false};
   };

@@ -55,14 +55,15 @@ using trace_ptr = boost::intrusive_ptr<const shared_trace>;
 [[nodiscard]] const trace_ptr& trace_here() noexcept;
 /// Points to the trace in the running actor's `work_context`. Null outside a turn.
 [[nodiscard]] trace_ptr* trace_of_turn() noexcept;
-/// The trace of the newest `thread_scope` that this thread has begun, and that has not ended.
+/// The current trace of a thread that is not running an actor: the trace of its newest `trace_scope` that is still
+/// open.
 [[nodiscard]] const trace_ptr& trace_of_thread() noexcept;
 
-/// The state of a `trace_scope` outside a turn. In another library's coroutines, such scopes may end in any order and
-/// on any thread.
+/// The state of a `trace_scope` that is used outside an actor. It is reference-counted because, in another library's
+/// coroutines, such scopes may end in any order and on any thread.
 struct thread_scope : boost::intrusive_ref_counter<thread_scope> {
   trace_ptr trace;
-  /// The previous scope of the thread that began this one; only that thread uses the link.
+  /// The next older scope of the thread that created this scope. Only that thread uses this pointer.
   boost::intrusive_ptr<thread_scope> older;
   std::atomic<bool> has_ended{false};
 };
@@ -85,7 +86,7 @@ class [[nodiscard]] trace_scope {
 
  private:
   actor_kernel::trace_ptr outer_;                               // used in a turn: the trace to restore
-  boost::intrusive_ptr<actor_kernel::thread_scope> on_thread_;  // used outside a turn
+  boost::intrusive_ptr<actor_kernel::thread_scope> on_thread_;  // the scope's state if it is outside an actor
 };
 
 }  // namespace muster

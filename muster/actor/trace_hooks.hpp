@@ -23,7 +23,7 @@ struct handler_span {
   duration wait_time{0};            ///< how long the message was queued on this node
   std::shared_ptr<void> data{};     ///< for the program's use, for example to hold its tracing library's span
 
-  // These two are set only when `on_end` is called.
+  // The next two members are valid only in `on_end`.
   duration handler_time{0};
   request_outcome outcome{request_outcome::handled};
 };

@@ -6,7 +6,7 @@ namespace {
 
 using scope_ptr = boost::intrusive_ptr<actor_kernel::thread_scope>;
 
-/// The scopes that one thread has begun, newest first.
+/// The trace scopes that one thread has opened outside actors, newest first.
 class scope_list {
  public:
   scope_list() = default;
@@ -25,7 +25,8 @@ class scope_list {
   [[nodiscard]] const actor_kernel::trace_ptr& trace() noexcept { return skip_ended(newest_) ? newest_->trace : none_; }
 
  private:
-  /// Unlinks the ended scopes at `link`. Returns true if an open scope remains.
+  /// Advances the list pointer `link` past the trace scopes that have ended. Returns true if it then points to an open
+  /// scope.
   static bool skip_ended(scope_ptr& link) noexcept {
     while (link && link->has_ended) link = std::move(link->older);
     return link != nullptr;

@@ -39,8 +39,8 @@ class turn_watch {
     std::atomic<cell*> actor_{nullptr};
     std::atomic<const message_type*> operation_{nullptr};
     std::atomic<std::uint64_t> operation_count_{0};
-    // The operation count that `check` last saw, and since when it is unchanged. The watchdog's lock guards these
-    // members.
+    // `check` detects a slow handler with these members: the value of `operation_count_` that it last saw, and since
+    // when that value is unchanged. The watchdog's lock guards them.
     std::uint64_t seen_count_{0};
     instant seen_since_{};
     bool is_slow_{false};
@@ -61,7 +61,8 @@ class turn_watch {
     watched_thread* const thread_;
   };
 
-  /// Records that the actor starts another operation within the current `scope`.
+  /// Records that the running actor starts other work, such as a resumed coroutine, so that the watchdog times it
+  /// separately.
   static void note_operation(const message_type& operation) noexcept;
   /// Call this in an actor's last turn. Afterwards the watchdog holds no raw pointer to the actor.
   static void forget_actor() noexcept;
@@ -91,7 +92,7 @@ class turn_watch {
   std::atomic<std::uint64_t> slow_shared_count_{0};
   guarded<std::vector<watched_thread*>> threads_;
 
-  // Only `check` uses these.
+  // Only `check` uses the following members, so they need no lock.
   std::vector<slow_turn> logged_;  // slow turns whose start was logged, but not yet their end
   instant window_end_{instant::min()};
   std::size_t lines_in_window_{0};

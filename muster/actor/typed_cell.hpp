@@ -26,7 +26,8 @@ class typed_cell;
 template <typename M>
 class message_envelope final : public envelope {
  public:
-  // Braces would select an initializer_list constructor, which wraps a JSON value in an array.
+  // Initialise with parentheses: braces could select an initializer_list constructor, which wraps a JSON value in an
+  // array.
   explicit message_envelope(M&& message) : message_(std::move(message)) {}
 
   void deliver(cell& to) override;
@@ -62,7 +63,7 @@ class slot_envelope final : public envelope {
 };
 
 /// Calls a function when the actor takes this envelope from its mailbox. The call is skipped if the actor has meanwhile
-/// stopped or restarted. `origin` is the `work_context::for_later` of the code that has arranged the call.
+/// stopped or restarted. `origin` holds the actor instance and the trace of the code that scheduled the call.
 template <typename Function>
 class call_envelope final : public envelope {
  public:
@@ -252,7 +253,8 @@ result<actor_ref<typename A::message_type>> spawn_class_at(const spawn_location&
 template <typename Derived>
 template <typename T, typename... Args>
 auto spawning<Derived>::start(const spawn_location& location, const spawn_options& options, Args&&... args) {
-  // After a failed assertion, a branch returns a value of the right type, so that the compiler reports nothing else.
+  // Each branch with a failing `static_assert` still returns the right type, so that the compiler reports no further
+  // errors.
   if constexpr (actor_class<T>) {
     if constexpr (made_from<T, std::decay_t<Args>...>) {
       return spawn_class_at<T>(location, options, compiler_name<T>(), std::forward<Args>(args)...);

@@ -24,7 +24,7 @@ class undecoded_message : public envelope {
   [[nodiscard]] virtual byte_view content() const noexcept = 0;
   /// The node that sent or forwarded the message.
   [[nodiscard]] virtual const actor_node& sender() const noexcept = 0;
-  /// Tells the sending node to record a dead letter too.
+  /// Tells the sending node that this message was not delivered, so that it records a dead letter as well.
   virtual void report_undelivered() const {}
   /// Decodes the message and sends it to `receiver`. A failure is reported to the node that has sent the message.
   /// Returns why the content could not be read, or an empty string.
@@ -36,19 +36,19 @@ class undecoded_message : public envelope {
 /// Marks this thread as decoding a message that was sent to `path`. A `reply_to` in the message records that path.
 class decoding_scope {
  public:
-  /// `receiver` may be null. Otherwise it is the endpoint at `*address`.
+  /// `receiver` is the endpoint at `*address` if the caller has already looked it up, and otherwise null.
   explicit decoding_scope(std::string_view path, const actor_address* address = nullptr, endpoint* receiver = nullptr,
                           instant arrival = instant_never) noexcept;
   decoding_scope(const decoding_scope&) = delete;
   decoding_scope& operator=(const decoding_scope&) = delete;
   ~decoding_scope();
 
-  /// Returns the current scope's receiver if `address` is the same object (by identity) that the scope was given, and
-  /// otherwise null. This saves the decoder a lookup of the actor.
+  /// Returns the receiver of the message that is being decoded, which saves a lookup of the actor. Returns null unless
+  /// `address` is the very object that was passed to the constructor.
   [[nodiscard]] static endpoint* receiver_at(const actor_address& address) noexcept;
   /// When the message that is being decoded reached this node, or `instant_never` if that is unknown.
   [[nodiscard]] static instant arrival() noexcept;
-  /// Records in the current scope, if there is one, why the content cannot be read.
+  /// Records why the message that this thread is decoding cannot be read. Does nothing outside a `decoding_scope`.
   static void set_failure(std::string_view cause);
   [[nodiscard]] const std::string& failure() const noexcept { return failure_; }
 

@@ -2,7 +2,7 @@
 
 #include <coroutine>
 
-// Warnings for mistakes that earlier releases accepted. message/unnamed_reply.hpp explains the next lines.
+// The next lines keep this file's warnings visible in a system header; message/unnamed_reply.hpp explains how.
 // clang-format off
 #pragma GCC system_header
 # 9 __FILE__

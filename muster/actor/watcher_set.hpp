@@ -26,7 +26,7 @@ class watcher_set {
  private:
   struct table;  // not defined here, because Boost's hash set is slow to compile
   struct state {
-    endpoint_ptr only_watcher{};        ///< used while there is no table
+    endpoint_ptr only_watcher{};        ///< a single watcher, stored here until `watchers` is allocated
     std::unique_ptr<table> watchers{};  ///< null until the set has two watchers at once
     bool has_ended{false};
   };

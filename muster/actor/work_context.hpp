@@ -11,7 +11,7 @@ namespace muster::actor_kernel {
 /// The request, trace and instance to which an actor's running code belongs. A coroutine keeps the context in which it
 /// started.
 struct work_context {
-  /// The deadline of the call that the code handles, or `instant_never`.
+  /// The deadline of the request that is being handled, or `instant_never`.
   [[nodiscard]] instant deadline() const noexcept { return request ? request->time.deadline : instant_never; }
   /// Returns the context to save with a callback. Pass it to `instance::try_continue` before the callback runs.
   [[nodiscard]] work_context for_later() const noexcept { return {nullptr, generation, ask_depth, trace}; }
@@ -21,7 +21,7 @@ struct work_context {
 
   request_ptr request{};        ///< null unless the code handles the request of an ask
   std::uint64_t generation{0};  ///< identifies the instance of the actor to which the code belongs
-  std::uint8_t ask_depth{0};    ///< the `request_record::depth` of the asks that the code makes
+  std::uint8_t ask_depth{0};    ///< the nesting depth of the asks that the running code makes
   trace_ptr trace{};            ///< attached to the messages that the code sends
   boost::intrusive_ptr<handler_run> run{};
 };

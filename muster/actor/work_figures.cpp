@@ -67,7 +67,8 @@ std::pair<std::size_t, Figures*> figure_table<Figures>::index::find(std::string_
 template <typename Figures>
 Figures& figure_table<Figures>::of(work_kind kind, std::string_view name) {
   index& by_name = indexes_.at(static_cast<std::size_t>(kind));
-  // Read `others` before the lookup. Once it is set, no more names are added, so a failed lookup is final.
+  // Read the overflow entry `others` before the lookup. If it is already set, the table is full, so a name that the
+  // lookup misses can never be added.
   Figures* const others = by_name.others.load();
   if (Figures* const found = by_name.find(name).second) return *found;
   if (others != nullptr) return *others;

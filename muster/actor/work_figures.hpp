@@ -28,7 +28,7 @@ struct time_histogram {
 
   static constexpr std::size_t bucket_count = bounds_us.size() + 1;
 
-  /// The counts are not cumulative. The last bucket has no upper bound.
+  /// The number of samples in each bucket, not cumulative. The last bucket has no upper bound.
   std::array<std::uint64_t, bucket_count> buckets{};
   std::uint64_t sum_ns{0};  ///< the sum of all durations; 64 bits hold 584 years
 };
@@ -95,8 +95,8 @@ struct ask_figures {
 template <typename Figures>
 class figure_table {
  public:
-  /// Limits the cardinality, because a program may create a key per customer. Further names of a kind are all counted
-  /// under `other_names`.
+  /// The most names of one kind that get their own metrics; further names are counted together under `other_names`.
+  /// This limits the cardinality, because a program may create a key per customer.
   static constexpr std::size_t names_max = 200;
   static constexpr std::string_view other_names = "(other)";
 

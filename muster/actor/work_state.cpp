@@ -17,7 +17,8 @@ class work_done_signal final : public envelope {
   const std::shared_ptr<work_state> state_;
 };
 
-/// A coroutine of the work's owner that suspends until the work is done.
+/// The coroutine type that implements `when_done`: it suspends until the work is done, and belongs to the actor that
+/// started the work.
 struct waiting_call {
   class promise_type {
    public:

@@ -21,7 +21,7 @@ class work_state {
   explicit work_state(cell& owner) noexcept : owner_{&owner}, generation_{owner.work().generation} {}
 
   [[nodiscard]] cell& owner() const noexcept { return *owner_; }
-  /// True if the work was started by the instance that `candidate` is running now.
+  /// True if `candidate` is the actor that started the work, and its running code belongs to the same instance.
   [[nodiscard]] bool belongs_to(cell& candidate) const noexcept {
     return owner_ == &candidate && generation_ == candidate.work().generation;
   }
@@ -29,8 +29,8 @@ class work_state {
   [[nodiscard]] bool is_done() const noexcept { return is_done_; }
   void add_waiter(coroutine_set::position waiter) {
     waiter->awaited = this;
-    // A `trace_scope` stays with its coroutine. Control now returns to the coroutine's caller, so restore the caller's
-    // trace.
+    // The coroutine is about to suspend. Save its trace, which a `trace_scope` may have changed, and restore the trace
+    // of its caller.
     waiter->context.trace.swap(owner_->work().trace);
     waiters_.push_back(waiter);
   }
@@ -42,11 +42,11 @@ class work_state {
   /// Calls `then` when the work is done, or immediately if it already is. Until then the work counts as one of the
   /// owner's coroutines, and a stop or restart destroys `then`. Throws `std::logic_error` at a second call.
   static void when_done(std::shared_ptr<work_state> work, task then);
-  /// Wakes the waiters, unless a stop or restart has destroyed them.
+  /// Marks the work as done, and wakes the coroutines that await it, unless a stop or restart has destroyed them.
   void handle_done();
   void handle_awaited() noexcept { was_awaited_ = true; }
-  /// Throws the work's exception, if any. Before the first `co_await` it throws even if the work is done, so that a
-  /// forgotten `co_await` fails in every run.
+  /// Throws the work's exception, if any. Also throws if the work was never awaited, even if it is done, so that a
+  /// forgotten `co_await` fails regardless of timing.
   void check_readable() const;
 
   std::exception_ptr exception;
@@ -78,7 +78,7 @@ struct typed_work_state : work_state {
   std::optional<result<T>> outcome;
 };
 
-/// Returns a signal that calls `handle_done` in a turn of the owner.
+/// Returns a mailbox item that calls `handle_done` in a turn of the actor that started the work.
 [[nodiscard]] std::unique_ptr<envelope> done_signal(std::shared_ptr<work_state> state);
 
 }  // namespace muster::actor_kernel

@@ -11,13 +11,13 @@ namespace muster::arbiter {
 
 struct record {
   std::string version;  ///< changes with each write and is never reused; empty if the record does not exist
-  std::string value;    ///< UTF-8
+  std::string value;    ///< the record's content, in UTF-8
 
   friend bool operator==(const record&, const record&) = default;
 };
 
-/// A read or write of the arbiter's record. A state machine without I/O (a *core*) returns it as an effect, and its
-/// driver passes it to `port::call`.
+/// A read or write of the arbiter's record. State machines that do no I/O return such a request, and their caller
+/// executes it with `port::call`.
 struct request {
   /// For a write, the expected version and the new value. For a read, nullopt.
   std::optional<record> replacement;

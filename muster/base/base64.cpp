@@ -26,7 +26,7 @@ std::optional<std::string> from_base64(std::string_view text) {
   namespace iterators = boost::archive::iterators;
   using decoder = iterators::transform_width<iterators::binary_from_base64<const char*>, 8, 6>;
   text = trim_back(text, "=");
-  if (!is_word_with("+/", text)) return std::nullopt;  // the decoder would throw
+  if (!is_word_with("+/", text)) return std::nullopt;  // Boost's decoder would throw on other characters
   std::string out(text.size() * 3 / 4, '\0');
   std::copy_n(decoder{text.data()}, out.size(), out.begin());
   return out;

@@ -12,7 +12,7 @@ bool check(const char* flag) noexcept {
 #ifdef _GLIBCXX_DEBUG
   if (flag == std::string_view{"-D_GLIBCXX_DEBUG"}) return true;
 #endif
-  // tidy: allow, because no log exists before `main`.
+  // tidy: allow, because this warning must go directly to stderr: no log exists before `main`.
   std::fprintf(stderr,
                "muster: warning: this program was compiled with %s, but the Muster library was not, which causes false "
                "reports or crashes; build Muster in your project with CMake's FetchContent, and put the flag into "

@@ -35,8 +35,8 @@ inline const bool debug_mode_matches = check("-D_GLIBCXX_DEBUG");
 #endif
 
 #ifdef MUSTER_HAS_OTHER_ABI
-/// With another standard library or string ABI, the program does not link. This name then shows the remedy among the
-/// linker's errors.
+/// A program with a different standard library or string ABI fails to link. This function's name then appears among the
+/// linker's errors, and tells the user what to do.
 // NOLINTNEXTLINE(readability-identifier-naming)
 bool build_Muster_with_FetchContent_to_match_your_stdlib_and_GLIBCXX_USE_CXX11_ABI() noexcept;
 inline const bool abi_matches = build_Muster_with_FetchContent_to_match_your_stdlib_and_GLIBCXX_USE_CXX11_ABI();

@@ -14,7 +14,7 @@ struct unit {
   std::int64_t nanoseconds;
 };
 
-// The names are those of HOCON's "duration format".
+// The units of time, named as in the section "duration format" of the HOCON specification.
 constexpr auto units = std::to_array<unit>({
     {"d", {"day", "days"}, 86'400'000'000'000},
     {"h", {"hour", "hours"}, 3'600'000'000'000},

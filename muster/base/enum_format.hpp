@@ -18,7 +18,8 @@ concept formatted_by_name = formats_by_name<Enum> && !requires(Enum value) {
 
 }  // namespace muster
 
-/// This specialisation leaves all parameters generic, so that a program's own formatter for the enum takes precedence.
+/// Prints an enum by name. All template parameters stay generic, so that a program's own formatter for the enum takes
+/// precedence.
 template <muster::formatted_by_name Enum, typename Char, typename Enable>
 struct fmt::formatter<Enum, Char, Enable> : fmt::formatter<fmt::string_view> {
   template <typename Context>

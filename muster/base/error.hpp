@@ -36,7 +36,7 @@ enum class errc {
 struct error {
   errc code{};
   std::string message;
-  bool has_reached_no_handler{false};  ///< internal; see `is_safe_to_repeat`
+  bool has_reached_no_handler{false};  ///< internal: true if a retry is safe; read it with `is_safe_to_repeat`
 
   friend bool operator==(const error& left, const error& right) noexcept {
     return left.code == right.code && left.message == right.message;

@@ -27,8 +27,8 @@ class executor {
   /// each turn. Call this method on the strand, or before the first `post`.
   virtual void at_turn_end(task hook) = 0;
 
-  /// Makes the strand run a turn, and with it the `at_turn_end` hook, by `deadline`, even if nothing is posted.
-  /// Replaces the previous deadline. Call this method on the strand.
+  /// Makes the executor wake up and run the `at_turn_end` hook by `deadline`, even if nothing is posted. Replaces the
+  /// previous deadline. Call this method only from a function that this executor runs.
   virtual void wake_at(instant deadline) = 0;
 
   [[nodiscard]] virtual instant now() const = 0;

@@ -16,7 +16,7 @@
 
 /// `record_writer` and `record_reader` encode an aggregate as its members in order, with numbers as varints. `Format`
 /// is the derived class, which adds overloads for its own types. A derived reader needs an overload for each enum,
-/// because the base class does not know the last enumerator.
+/// because the base class does not know the enum's valid range.
 namespace muster {
 
 template <typename T>

@@ -32,7 +32,8 @@ inline constexpr std::size_t service_name_bytes_max = 255;
 /// begins with `subject`.
 [[nodiscard]] result<void> check_line(std::string_view subject, std::string_view text, std::size_t bytes_max);
 
-/// Checks the limits of docs/reference/grid-guarantees.md. The id and the address may be empty.
+/// Checks the instance's fields against the limits in docs/reference/grid-guarantees.md. The id and the address may be
+/// empty.
 [[nodiscard]] result<void> check_limits(const service_instance& instance);
 
 }  // namespace muster

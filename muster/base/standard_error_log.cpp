@@ -19,7 +19,7 @@ class standard_error final : public event_log {
   [[nodiscard]] bool wants(severity level) const noexcept override { return level >= severity::warning; }
   void write(const event& entry) override {
     if (!wants(entry.level)) return;
-    // tidy: allow, because this is the default log of all actor systems, and the time only stamps its lines
+    // tidy: allow, because the default log reads the system clock only for the timestamps of its lines
     const auto now = std::chrono::system_clock::now().time_since_epoch();
     const std::string line =
         fmt::format("{} muster: {}: {}\n", to_time_text(std::chrono::floor<std::chrono::milliseconds>(now).count()),
@@ -32,7 +32,7 @@ class standard_error final : public event_log {
 }  // namespace
 
 event_log& standard_error_log() noexcept {
-  // Placement new into a static buffer needs no heap allocation, and the log's destructor never runs.
+  // Construct the log in a static buffer, so that it needs no heap allocation and is never destroyed.
   alignas(standard_error) static std::array<std::byte, sizeof(standard_error)> storage;
   static event_log& instance = *new (storage.data()) standard_error;
   return instance;

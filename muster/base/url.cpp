@@ -103,7 +103,8 @@ std::vector<std::string> parsed_target::values_of(std::string_view key) const {
 
 std::optional<parsed_target> decode_target(std::string_view target) {
   if (!target.starts_with('/') || !percent_decode(target)) return std::nullopt;
-  // Decoding the pieces cannot fail: all escapes are valid, and a separator never occurs inside an escape.
+  // The `percent_decode` calls below cannot fail: the whole target was just validated, and no split falls inside an
+  // escape.
   parsed_target parsed;
   for (auto path = take_until(target, '?').substr(1); !path.empty();) {
     parsed.segments.push_back(percent_decode(take_until(path, '/')).value_or(""));

@@ -11,6 +11,7 @@ using connector = result<std::unique_ptr<port>> (*)(const options&, duration lea
 
 }  // namespace muster::arbiter
 
-/// Returns `arbiter::connect`, for libraries that must not depend on OpenSSL and Boost.JSON. The symbol is weak: its
-/// address is null unless the program links muster::arbiter, whose link options ask for it by this unmangled name.
+/// Returns the function that connects to an arbiter. The indirection keeps the calling library from depending on
+/// OpenSSL and Boost.JSON. The symbol is weak: its address is null unless the program links muster::arbiter, whose link
+/// options ask for it by this unmangled name.
 extern "C" [[gnu::weak]] muster::arbiter::connector muster_arbiter_connector();

@@ -8,13 +8,15 @@
 
 namespace muster::arbiter {
 
-/// Which arbiter keeps the record, and how to reach it. The files may be replaced while the program runs.
+/// Which arbiter to use, and how to reach it. The certificate and credential files may be replaced while the program
+/// runs.
 struct options {
   std::string kind{};  ///< "etcd" or "kubernetes"; empty for no arbiter
   /// The arbiter's URLs, each `http://host:port` or `https://host:port`. For Kubernetes, the default comes from the
   /// environment variables KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT.
   std::vector<std::string> endpoints{};
-  std::string key{};                   ///< names the record: the Lease `<key>`, or etcd's key `/muster/<key>`
+  /// Where the arbiter stores Muster's record: in the Kubernetes Lease `<key>`, or under etcd's key `/muster/<key>`.
+  std::string key{};
   std::string kubernetes_namespace{};  ///< the Lease's namespace; defaults to that of the service account
   /// The CAs that sign the arbiter's certificate, as PEM. The default is the service account's file for Kubernetes, if
   /// it exists, and otherwise the system's CAs.
@@ -25,7 +27,8 @@ struct options {
   std::string password_file{};  ///< the file with that user's etcd password
   /// The bearer token for Kubernetes; without `cert_file`, it defaults to the service account's token.
   std::string token_file{};
-  /// The timeout of each request to an endpoint. The default value is capped at a third of the lease.
+  /// The timeout of each request to the arbiter. If left at its default, it is capped at a third of the lease's
+  /// duration.
   duration timeout{std::chrono::seconds{2}};
 
   friend bool operator==(const options&, const options&) = default;

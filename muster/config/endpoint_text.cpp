@@ -178,7 +178,7 @@ result<std::vector<endpoint_text>> read_endpoints(word_reader& in, std::span<con
     if (!endpoint) return fail(endpoint.error());
     out.push_back(std::move(*endpoint));
     if (in.at_end()) return out;
-    (void)in.take();  // the ':'
+    (void)in.take();  // skips the ':' between two endpoints
   }
 }
 
@@ -228,7 +228,8 @@ bool is_loopback_host(std::string_view host) {
   std::string lower{host};
   std::transform(lower.begin(), lower.end(), lower.begin(),
                  [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  // The prefix "127." is not enough: a host name such as 127.example.com can resolve to any address.
+  // Accept the prefix "127." only in a numeric address, because a name such as 127.example.com can resolve to any
+  // address.
   const bool is_numeric = lower.find_first_not_of("0123456789.") == std::string::npos;
   return lower == "localhost" || lower == "::1" || lower == "ip6-localhost" ||
          (is_numeric && lower.starts_with("127."));

@@ -13,8 +13,8 @@ struct hocon_bounds {
   std::size_t text_bytes_max{std::size_t{1024} * 1024};
   std::size_t depth_max{32};  ///< levels of nesting; `a.b { c = 1 }` has three
   std::size_t values_max{10'000};
-  /// The length of a full name, which includes the names of the enclosing objects. Each value is stored under its full
-  /// name, so a long name of an object takes memory once for each member.
+  /// The maximum length of a dotted name, including the names of the enclosing objects. It bounds the memory use,
+  /// because an object's name is stored again with each of its members.
   std::size_t name_bytes_max{256};
 };
 

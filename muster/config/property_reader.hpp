@@ -36,7 +36,7 @@ class property_reader {
   /// Rejects the properties below the prefix that were neither read nor skipped, which are probably typos. The error
   /// message shows `name_list` as the valid names.
   void refuse_unknown(std::string_view name_list);
-  /// The short names that have been read.
+  /// The names of the properties that have been read, without the prefix.
   [[nodiscard]] const std::set<std::string, std::less<>>& known_names() const noexcept { return known_names_; }
   [[nodiscard]] const result<void>& outcome() const noexcept { return outcome_; }
 

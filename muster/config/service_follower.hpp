@@ -19,7 +19,7 @@ using service_follower = result<instance_list> (*)(const std::string& service, s
 
 }  // namespace muster::config
 
-/// Returns the client's `service_follower`, for libraries that must not depend on libcurl and Boost.JSON. The symbol is
-/// weak: its address is null unless the program links muster::client, whose link options ask for it by this unmangled
-/// name.
+/// Returns the function that watches a service through the agent. The indirection keeps the calling library from
+/// depending on libcurl and Boost.JSON. The symbol is weak: its address is null unless the program links
+/// muster::client, whose link options ask for it by this unmangled name.
 extern "C" [[gnu::weak]] muster::config::service_follower muster_service_follower();

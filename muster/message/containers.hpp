@@ -8,8 +8,8 @@
 #include "muster/actor/message_name.hpp"
 #include "muster/message/members.hpp"
 
-/// Recognises containers. A container is sent as its items, so these traits also find the types that look like a
-/// container, but hold more than their items.
+/// Traits that recognise containers. Only a container's items are sent to other nodes, so the traits also detect
+/// container-like types with additional state, which would be lost.
 namespace muster::message {
 
 template <typename T>
@@ -45,14 +45,14 @@ concept ring_buffer = sequence_container<T> && requires(T& value) {
   value.set_capacity(value.capacity());
 };
 
-/// A function pointer or a `std::function`. Its default value cannot be called.
+/// A callable type whose default value is null, such as a function pointer or a `std::function`.
 template <typename Function>
 concept nullable_function = !std::is_empty_v<Function> && std::constructible_from<bool, Function> &&
                             std::convertible_to<std::nullptr_t, Function>;
 
-/// A container that is unusable when it is default-constructed, because it lacks a capacity, a comparator or a hash
-/// function. None of these is sent, so the receiver can get them only from a member's default initialiser. A
-/// program's own class may set them in its constructor.
+/// A standard or Boost container that is unusable when it is default-constructed, because it lacks a capacity, a
+/// comparator or a hash function. None of these is sent, so the receiver can get them only from a member's default
+/// initialiser. A program's own classes are excluded, because their constructors may set them.
 template <typename T>
 concept needs_initialiser = (ring_buffer<T> || nullable_function<typename T::key_compare> ||
                              nullable_function<typename T::hasher> ||
@@ -64,7 +64,7 @@ concept has_stateful_comparator =
   value.upper_bound(key);
 };
 
-/// True if inserting into this set or map would call a null function.
+/// True if this set or map has a null comparator or hash function, so that an insertion would fail.
 template <typename T>
 [[nodiscard]] bool has_null_function(const T& value) {
   bool is_null = false;
@@ -87,7 +87,7 @@ namespace containers_detail {
 
 template <typename Member, typename Class>
 std::type_identity<Class> declaring_class(Member Class::*);
-/// T itself, or the base class from which it inherits `size`.
+/// The class that declares T's member function `size`: T itself or one of its base classes.
 template <typename T>
 using container_base = typename decltype(declaring_class(&T::size))::type;
 
@@ -140,8 +140,8 @@ template <fillable_container T>
   } else if constexpr (plain_aggregate<T>) {
     return containers_detail::has_members_beside_container<T>(std::make_index_sequence<member_count<T>>{});
   } else {
-    // Detect JSON values, whose items have their own type. Iterating over one yields neither its scalar value nor its
-    // keys, so those would be lost.
+    // Detect a JSON value, which is a container whose items are again of type T. Iterating over it yields neither its
+    // scalar value nor its keys, so those would be lost.
     return std::same_as<typename T::value_type, T>;
   }
 }

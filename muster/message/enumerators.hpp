@@ -57,8 +57,9 @@ class enumerators {
     return __PRETTY_FUNCTION__;
   }
 
-  // The casts below may exceed the range of an enum without a fixed underlying type. The results are only printed. From
-  // clang 20 on such a cast is not a constant expression, so 0 is used instead.
+  // Suppress the warnings for the casts below, which may exceed the range of an enum without a fixed underlying type.
+  // That is harmless, because the results are only printed. Clang 20 and later reject such a cast, so 0 is used there
+  // instead.
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wconversion"
 #ifdef __clang__

@@ -23,7 +23,8 @@ table& inbound_table() {
   return types;
 }
 
-/// True once a node has passed `check_message_names`. A later conflict comes from a library that is loaded at run time.
+/// True once `check_message_names` has succeeded. A name conflict that arises later, from a library loaded at run time,
+/// is then logged immediately.
 std::atomic<bool> were_names_checked{false};  // NOLINT(cppcoreguidelines-avoid-non-const-global-variables)
 
 bool is_in_unnamed_namespace(std::string_view cpp_name) {

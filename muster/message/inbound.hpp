@@ -22,7 +22,8 @@ class inbound_codecs;
 /// `service_key<T>` in the program, and the M of every `actor_ref<M>` that a serialised message can contain.
 namespace muster::message {
 
-/// The table's entry for one message type. `decode_and_deliver` returns nullopt on success, or else why it failed.
+/// An entry in the table of decodable message types. `decode_and_deliver` returns nullopt on success, or else why it
+/// failed.
 struct inbound_type {
   std::string_view name;
   std::string_view cpp_name;
@@ -31,16 +32,16 @@ struct inbound_type {
   std::string (*shape)(){nullptr};
 };
 
-/// Adds a type to the table, from any thread. Adding a type twice is harmless. If two different types have the
-/// same name, neither is decoded any more, because one could be taken for the other.
+/// Registers a message type for decoding. Any thread may call it. Adding a type twice is harmless. If two different
+/// types have the same name, neither is decoded any more, because one could be taken for the other.
 void add_inbound(const inbound_type& entry);
 /// Fails with `conflict` if two different types have the same name. A node checks this before it joins.
 [[nodiscard]] result<void> check_message_names();
-/// Returns null if the table has no type with this name.
+/// Returns the registered message type with this name, or null if there is none or the name is ambiguous.
 [[nodiscard]] const inbound_type* find_inbound(std::string_view name);
 
-/// Returns the decoders that a cluster node needs. They decode every type in the table, including types added later.
-/// If `streams` is null, messages that hold an Ice proxy or a Slice class instance cannot be decoded.
+/// Returns the decoders that a cluster node needs. They decode every registered message type, including types that are
+/// registered later. If `streams` is null, messages that hold an Ice proxy or a Slice class instance cannot be decoded.
 [[nodiscard]] std::shared_ptr<const cluster::inbound_codecs> inbound_messages(
     std::shared_ptr<const ice_streams> streams = {});
 
@@ -69,27 +70,30 @@ template <sendable A>
   return std::nullopt;
 }
 
-/// Calls `decode_and_deliver` without Ice streams. It has the signature that `cluster::inbound_codecs::add` expects.
+/// Decodes a message of type A and delivers it to `to`. It cannot decode Ice proxies or Slice class instances. It has
+/// the signature that `cluster::inbound_codecs::add` expects.
 template <sendable A>
 [[nodiscard]] std::optional<cluster::delivery_failure> deliver(const actor_system& system, const actor_address& to,
                                                                byte_view content) {
   return decode_and_deliver<A>(system, to, content, nullptr);
 }
 
-/// If the program uses `is_registered` anywhere, its initialiser adds A to the table during static initialisation.
+/// Registers the message type A for decoding before `main`, provided that the program refers to `is_registered`
+/// anywhere.
 template <sendable A>
 struct inbound_registration {
   static inline const bool is_registered =
       (add_inbound({message_name<A>, actor_kernel::compiler_name<A>(), &decode_and_deliver<A>, &shape_of<A>}), true);
 };
 
-/// Adds M to the table if M is sendable. For a variant it adds each sendable alternative, and for a request that names
-/// its reply also the call. It is enough to instantiate this function; no call is needed.
+/// Registers M for decoding if it is sendable. For a variant, it registers each sendable alternative. For a request
+/// with a `reply` type, it also registers the wrapper `call<Request>`. Instantiating this function is enough; it need
+/// not run.
 template <typename M>
 void make_decodable() noexcept {
   const auto add_type = []<typename A>(std::type_identity<A>) {
     if constexpr (sendable<A>) {
-      // Taking the address instantiates the variable, and with it its initialiser.
+      // Take the variable's address to instantiate it. Its initialiser then registers the type before `main`.
       static_cast<void>(&inbound_registration<A>::is_registered);
     }
   };

@@ -144,7 +144,7 @@ template <typename T>
   } else if constexpr (value_kind == kind::map) {
     return is_plain_member<typename T::key_type>() && is_plain_member<typename T::mapped_type>();
   } else if constexpr (value_kind == kind::number) {
-    return !std::same_as<T, wchar_t>;  // Ice converts wide strings
+    return !std::same_as<T, wchar_t>;  // excluded, because Ice re-encodes wide strings
   } else {
     return value_kind == kind::boolean || value_kind == kind::real || value_kind == kind::enumerator ||
            value_kind == kind::text || value_kind == kind::proxy || value_kind == kind::slice;
@@ -187,10 +187,10 @@ template <encoding Encoding, typename T>
   }
 }
 
-/// How well a type can be serialised, from worst to best. A composite type is as good as its worst part.
+/// How well a type can be serialised, from worst to best. A composite type gets the worst level among its parts.
 enum class support : std::uint8_t {
-  none,   ///< a `cluster_key` for the type does not compile
-  lossy,  ///< would lose data; its key compiles with a warning, and works only within one node
+  none,   ///< cannot be serialised, so a `cluster_key` for the type does not compile
+  lossy,  ///< would lose data; a key for the type compiles with a warning, and works only within one node
   full,
 };
 
@@ -225,7 +225,7 @@ template <typename T, typename... Parents>
     } else if constexpr (value_kind == kind::custom_codec) {
       return support::full;
     } else if constexpr (!std::default_initializable<T> || !std::movable<T>) {
-      return support::none;  // reading starts from a default-constructed value
+      return support::none;  // the receiver must be able to default-construct and move the value
     } else if constexpr (value_kind == kind::lossy) {
       return support::lossy;
     } else if constexpr (value_kind == kind::duration) {

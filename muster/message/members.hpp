@@ -59,8 +59,9 @@ template <typename T, std::size_t... Before, std::size_t... After>
   return requires { T{initializer_of<T>{Before}..., {}, initializer_of<T>{After}...}; };
 }
 
-/// Detects C arrays, for which `count` is wrong because it counts each element as a member. `{}` initialises a whole
-/// array, so fewer initialisers fit after it than `count` predicts.
+/// Returns false if `count` has miscounted T's members. That happens with a C array, whose elements `count` takes for
+/// members. To detect one, this function tries `{}` at each position: it initialises a whole array, so fewer
+/// initialisers fit after it.
 template <typename T, std::size_t... Indices>
 [[nodiscard]] consteval bool is_count_right(std::index_sequence<Indices...>) {
   using std::make_index_sequence;

@@ -20,7 +20,7 @@ void reader::remember_position() {
 void reader::set_failed(std::string_view cause) noexcept {
   rest_ = {};
   if (failed_) return;
-  if (position_ != nullptr) failure_.clear();  // discards the position of an exception that was caught
+  if (position_ != nullptr) failure_.clear();  // forget the position saved for an earlier, caught exception
   remember_position();
   failure_ += cause.substr(0, cause_bytes_max);
   failed_ = true;
@@ -126,7 +126,7 @@ bool read_content(reader& from, void* value, void (*read)(reader& from, void* va
     if (version != failed_content) {
       from.set_failed(fmt::format("the message uses format version {}, which this release does not support", version));
     }
-    // Releases before 0.8.0 send no cause.
+    // Report "unknown cause" if no text follows, because releases before 0.8.0 send none.
     from.set_failed(fmt::format("its sender could not encode it: {}", from.at_end() ? "unknown cause" : from.string()));
     return false;
   }

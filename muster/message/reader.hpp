@@ -45,7 +45,7 @@ class reader {
   /// Reads a length or count that `writer::size` wrote.
   [[nodiscard]] std::size_t size() noexcept;
   /// Reads a count of items. Fails if the remaining input is too short for that many items of `item_bytes_min` bytes
-  /// each. A size of 0 counts as 1.
+  /// each. An `item_bytes_min` of 0 counts as 1.
   [[nodiscard]] std::size_t count(std::size_t item_bytes_min) noexcept;
   /// Charges the memory budget for an item that the caller is about to store. Fails if the budget is exceeded.
   void keep(std::size_t item_memory_bytes) noexcept;
@@ -70,15 +70,15 @@ class reader {
   /// Tracks the reader's position inside a composite value, so that a failure can name the part in which it happened.
   class position {
    public:
-    /// `part` is a string literal, such as "member".
+    /// `part` is the word for the value's parts in error messages, such as "member". It must be a string literal.
     position(reader& from, const char* part) noexcept;
     position(const position&) = delete;
     position& operator=(const position&) = delete;
     ~position() { from_.position_ = outer_; }
 
-    /// Call this before reading each part.
+    /// Moves on to the next member or item. Call this before reading each one.
     void advance() noexcept { ++number_; }
-    /// The number of the current part, from 1.
+    /// The number of the member or item that is being read, counted from 1.
     [[nodiscard]] std::size_t number() const noexcept { return number_; }
 
    private:
@@ -94,9 +94,10 @@ class reader {
   [[nodiscard]] bool at_end() const noexcept { return rest_.empty(); }
   /// The unread bytes of the input or of the current block.
   [[nodiscard]] byte_view rest() const noexcept { return rest_; }
-  /// Rejects the message. Its sender gets the cause of the first failure.
+  /// Marks the message as undecodable. Only the `cause` of the first call is kept, and is reported to the sender.
   void set_failed(std::string_view cause = "the value is invalid") noexcept;
-  /// Keeps the position at which an exception was thrown. The reader does not fail yet: an outer codec may catch it.
+  /// Records which member was being read when an exception was thrown, for the error message. It does not mark the
+  /// reader as failed, because an outer codec may catch the exception.
   void remember_position();
   /// Rejects the message because of the exception that is being handled.
   void set_failed_by_exception() noexcept;

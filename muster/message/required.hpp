@@ -74,9 +74,9 @@ inline constexpr bool is_lossy_answer<std::variant<Alternatives...>> = (is_lossy
 
 }  // namespace required_detail
 
-/// Does not compile unless messages of type T can be sent to other nodes. The error says what is wrong with T.
-/// A lossy type, or a request whose answer has no name, gets only a warning: it works while both actors are on one
-/// node.
+/// Does not compile unless messages of type T can be sent to other nodes. The error says what is wrong with T. Two
+/// cases get only a warning, because they work within one node: a type that would lose data in transit, and a request
+/// whose reply type has no `message_name`.
 template <typename T>
 constexpr void require_sendable() {
   if constexpr (actor_kernel::is_variant<T>) {

@@ -17,14 +17,15 @@ error codec<error>::read(message::reader& from) {
 }
 
 void message::write_request_time(writer& into, const actor_kernel::request_time& time) {
-  // The nodes' clocks differ, so send the timeout instead of the deadline. A call is encoded when it starts, so the
-  // whole timeout remains.
+  // The nodes' clocks differ, so send the timeout instead of the deadline. No elapsed time is subtracted, because a
+  // request is encoded as soon as its ask starts.
   if (time.deadline != instant_never) write(into, time.deadline - time.start);
 }
 
 actor_kernel::request_time message::read_request_time(reader& from) {
   const instant arrival = actor_kernel::decoding_scope::arrival();
-  if (from.at_end() || arrival == instant_never) return {};  // releases before 0.4.0 send no timeout
+  // Set no deadline if the arrival time is unknown, or if the timeout is missing, as from releases before 0.4.0.
+  if (from.at_end() || arrival == instant_never) return {};
   return {arrival, actor_kernel::deadline_after(arrival, read<duration>(from))};
 }
 

@@ -22,7 +22,7 @@ void write_queued_time(writer& into, duration time);
 [[nodiscard]] duration read_queued_time(reader& from);
 }  // namespace message
 
-/// Encodes a call as its request, its `reply_to`, and its timeout.
+/// Encodes the message of an ask: the request, its `reply_to`, and its timeout.
 template <message::serialisable Request>
 struct codec<actor_kernel::call<Request>> {
   using call = actor_kernel::call<Request>;

@@ -22,8 +22,8 @@ struct shape_writer {
   void add_block(describer content);
 };
 
-/// For a `codec` of this library, specialise this as a `std::tuple` of the types that it writes. The shape of any other
-/// codec's output is unknown.
+/// The types that `codec<T>` writes, as a `std::tuple`. Specialise it for each codec of this library. The default,
+/// `void`, means that the codec's encoding is unknown.
 template <typename T>
 struct written_by_codec : std::type_identity<void> {};
 
@@ -45,7 +45,7 @@ void describe_members(shape_writer& out, std::index_sequence<Indices...> /*membe
   (describe<encoding::message, member_type<Indices, T>>(out), ...);
 }
 
-/// Describes the content of T's length-prefixed block.
+/// Appends a description of how T's members are encoded to `out`, without the length prefix that precedes them.
 template <typename T>
 void describe_content(shape_writer& out) {
   if constexpr (kind_of<T>() == kind::aggregate) {

@@ -50,7 +50,8 @@ constexpr void warn_of_unsendable_reply() noexcept {
   reply_cannot_be_sent<Reply>();
 }
 
-/// Instantiating this makes the compiler warn. It shows both types, and the line of the program that needs them.
+/// Instantiating this warns that `Reply` has no `message_name`. The warning shows `Request`, `Reply`, and the line of
+/// the program that uses them.
 template <typename Request, typename Reply>
 constexpr void warn_of_unnamed_reply() noexcept {
   reply_without_a_name<Reply>();

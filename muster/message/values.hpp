@@ -39,7 +39,7 @@ void reject_enumerator(reader& from, std::string_view type, std::int64_t value, 
 void reject_number(reader& from, std::string_view what, std::int64_t value);
 [[nodiscard]] std::string needs_codec(std::string_view type);
 
-// `Encoding` is `slice` for a value inside a Slice struct, and `message` otherwise.
+// These functions write and read one value. `Encoding` is `slice` inside a Slice struct, and `message` otherwise.
 template <encoding Encoding, typename T>
 void put(writer& into, const T& value);
 template <encoding Encoding, typename T>
@@ -193,8 +193,8 @@ void read_into_sequence(reader& from, T& value) {
   }
 }
 
-/// Fails if the receiver's comparator sorts differently from the sender's, which is possible because its state is not
-/// sent. The items arrive in the sender's order, so each new key must belong at the end.
+/// Marks `from` as failed if the receiver's set or map sorts its keys differently from the sender's. That can happen
+/// because a comparator's state is not sent. The items arrive in the sender's order, so each new key must sort last.
 template <typename T>
 void check_order(reader& from, const T& value, const typename T::key_type& next) {
   if constexpr (has_stateful_comparator<T>) {
@@ -302,8 +302,8 @@ template <typename T>
 void read_into_graph(reader& from, T& value) {
   struct read_target {
     T& value;
-    /// If `read_graph` meets an unknown class, it starts again and lets Ice skip that class's slices. So each attempt
-    /// first resets `value` to `initial`.
+    /// The state to which `value` is reset before each attempt to read it. `read_graph` makes a second attempt if it
+    /// meets an unknown class, and then lets Ice skip that class's slices.
     const T initial;
   };
   const reader::block scope{from};
@@ -385,7 +385,8 @@ void put(writer& into, const T& value) {
   } else if constexpr (value_kind == kind::strong) {
     put<Encoding>(into, value.value());
   } else if constexpr (value_kind == kind::actor_ref) {
-    make_decodable<typename T::message_type>();  // the other node may send messages back to this ref
+    // Register the ref's message type for decoding, because the other node may send messages back to this ref.
+    make_decodable<typename T::message_type>();
     write_ref(into, value);
   } else if constexpr (value_kind == kind::any_ref) {
     write_ref(into, value);
@@ -451,7 +452,8 @@ void read_into(reader& from, T& value) {
   } else if constexpr (value_kind == kind::strong) {
     value = T{read_value<Encoding, typename T::value_type>(from)};
   } else if constexpr (value_kind == kind::actor_ref) {
-    make_decodable<typename T::message_type>();  // the ref may point to an actor of this node
+    // Register the ref's message type for decoding, because the ref may point to an actor of this node.
+    make_decodable<typename T::message_type>();
     value = read_ref<typename T::message_type>(from);
   } else if constexpr (value_kind == kind::any_ref) {
     value = read_any_ref(from);

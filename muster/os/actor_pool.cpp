@@ -108,7 +108,8 @@ void actor_pool::execute_here(runnable& turn) {
   runnable* const successor = turn_chain::run(this, turn, turn_chain::thread_kind::sender, chain_length);
   if (successor != nullptr) submit(*successor);
   // Touch no member from here on: once all turns have finished, another thread may destroy the pool.
-  (void)turn_chain::record_send();  // the inline turns must not count as a pause between two sends
+  // Record the send again, so that the time spent in the inline turns is not mistaken for a pause between two sends.
+  (void)turn_chain::record_send();
 }
 
 bool actor_pool::is_at_teller() const noexcept { return turn_chain::is_on_sender_thread(this); }

@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <memory>
 #include <string>
-#include <thread>  // unused here, but programs get std::jthread through this header
+#include <thread>  // unused here, but existing programs rely on this include for std::jthread
 
 #include "muster/actor/executor.hpp"
 #include "muster/base/any_duration.hpp"
@@ -70,8 +70,8 @@ class actor_pool final : public actor_executor {
   [[nodiscard]] std::size_t threads() const noexcept { return thread_count_; }
   /// Changes the time after which a handler is logged as slow; see `options::slow_turn`.
   void set_slow_turn(any_duration limit) noexcept;
-  /// Returns the pool's socket poller. After the first call, idle threads also wait for sockets. Fails like
-  /// `socket_poller::make`.
+  /// Returns the pool's socket poller. After the first call, idle threads also wait for sockets. Fails with
+  /// `limit_exceeded` if the process has too many open files.
   [[nodiscard]] result<std::shared_ptr<socket_poller>> poller();
 
  private:

@@ -25,7 +25,7 @@ struct local_network {
 /// Whether the text is an IP address or a syntactically valid DNS name.
 [[nodiscard]] bool is_well_formed_host(const std::string& host);
 
-/// Whether the host is a name that suggests a real network: neither an IP address nor a variant of `localhost`.
+/// True if `host` is a host name, other than `localhost` or one of its variants. False for an IP address.
 [[nodiscard]] bool is_network_name(const std::string& host);
 
 /// Returns a warning if `name` resolves only to loopback addresses. This is common on Debian, which maps the machine's

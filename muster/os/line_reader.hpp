@@ -21,13 +21,14 @@ class line_reader {
     std::size_t number{0};  ///< counts from 1
     std::string text;       ///< empty if the line exceeded `line_bytes_max`
     bool is_too_long{false};
-    std::shared_ptr<const void> permit{};  ///< the line counts as held until the last copy of this pointer is gone
+    std::shared_ptr<const void> permit{};  ///< the line counts towards `lines_max` while a copy of this pointer exists
   };
   struct options {
     int fd{0};  ///< the caller keeps ownership
     std::size_t line_bytes_max{std::size_t{64} * 1024};
     std::size_t lines_max{1024};
-    /// Both callbacks run on the reader's thread. Text after the last line feed counts as a line.
+    /// Called for each line, including any text after the last line feed. Like `on_end`, it runs on the reader's
+    /// thread.
     std::function<void(line)> on_line{};
     std::function<void()> on_end{};  ///< called at the end of the input, or after a read error
   };
@@ -41,12 +42,12 @@ class line_reader {
  private:
   line_reader(options settings, file_descriptor stop_fd);
   void run();
-  /// Waits until the consumer can take another line, and passes the line to it. Returns false if the reader is
+  /// Waits until fewer than `lines_max` lines are in use, and then calls `on_line`. Returns false if the reader is
   /// stopping.
   [[nodiscard]] bool deliver(std::string text, bool is_too_long);
 
-  /// Counts the lines that the consumer still holds. Each permit co-owns this struct, because a line may outlive the
-  /// reader.
+  /// Counts the delivered lines that are still in use. Each line co-owns this struct through its `permit`, because a
+  /// line may outlive the reader.
   struct flow_control {
     std::mutex mutex;
     std::condition_variable changed;

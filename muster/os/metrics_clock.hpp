@@ -16,8 +16,8 @@ namespace muster::os {
 template <typename Source>
 class extrapolated_clock {
  public:
-  /// `now` reads the steady clock instead of extrapolating beyond either limit. This bounds the error if the counter
-  /// jumps.
+  /// After this many cycles, or after `extrapolation_max`, `now` reads the steady clock again. This bounds the error if
+  /// the cycle counter jumps.
   static constexpr std::uint64_t cycles_max = 1U << 18U;
   static constexpr duration extrapolation_max = std::chrono::microseconds{250};
 
@@ -46,11 +46,11 @@ class extrapolated_clock {
 
   std::uint64_t anchor_cycles_{0};
   instant anchor_time_{};
-  duration time_of_cycles_max_{0};  // 0 while the counter's rate is unknown
+  duration time_of_cycles_max_{0};  // how long `cycles_max` cycles take; 0 until that is measured
 };
 
-/// Returns a function that any thread may call. It is an `extrapolated_clock` on x86-64 if Linux itself keeps the time
-/// with the cycle counter, and otherwise `os::now`.
+/// Returns a thread-safe clock for metrics. On x86-64 it is the fast `extrapolated_clock`, provided that Linux itself
+/// uses the cycle counter as its clock source. Otherwise it is `os::now`.
 [[nodiscard]] std::function<instant()> metrics_clock();
 
 }  // namespace muster::os

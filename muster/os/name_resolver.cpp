@@ -34,7 +34,7 @@ std::string host_name() {
 
 bool is_numeric_host(const std::string& host) {
   std::array<unsigned char, sizeof(in6_addr)> ignored{};
-  // A link-local IPv6 address may end in "%interface".
+  // Remove the suffix "%interface" that a link-local IPv6 address may have.
   const std::string address = host.substr(0, host.find('%'));
   return ::inet_pton(AF_INET, address.c_str(), ignored.data()) == 1 ||
          ::inet_pton(AF_INET6, address.c_str(), ignored.data()) == 1;

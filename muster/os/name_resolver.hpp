@@ -16,7 +16,7 @@ namespace muster::os {
 /// True if `host` is an IPv4 or IPv6 address, and false if it is a name that must be looked up.
 [[nodiscard]] bool is_numeric_host(const std::string& host);
 
-/// True unless this machine is known to lack the numeric address `host`.
+/// Returns false only if `host` is an IP address that certainly does not belong to this machine.
 [[nodiscard]] bool may_be_own_address(const std::string& host);
 
 /// Returns the host's numeric addresses in order of preference, without duplicates, or `not_found`. Blocks until the

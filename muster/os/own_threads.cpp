@@ -47,8 +47,8 @@ void own_threads::work(thread_state& state) noexcept {
     if (state.scheduled == nullptr) return;
     runnable& turn = *std::exchange(state.scheduled, nullptr);
     lock.unlock();
-    // The result can be ignored: a turn on a dedicated thread never has a successor for the caller to schedule.
-    // `user_slot` is the kind of thread that may run user code.
+    // Run the turn as `user_slot`, which allows user code. Ignore the result: on a dedicated thread, `run` never
+    // returns a further turn to schedule.
     int chain_length = 0;
     static_cast<void>(turn_chain::run(pool_, turn, turn_chain::thread_kind::user_slot, chain_length));
     lock.lock();

@@ -30,7 +30,7 @@ class own_threads {
   void dismiss(const runnable& owner);
   /// Makes the thread of `owner` call `owner.run()` once.
   void execute(runnable& owner);
-  /// Dismisses all runnables and waits for their threads.
+  /// Ends all dedicated threads, and waits until they have exited.
   void join();
 
  private:

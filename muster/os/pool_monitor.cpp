@@ -11,7 +11,8 @@
 namespace muster::os {
 namespace {
 
-/// Wraps the runnable of an alarm to keep it alive in the pool's queue. The wrapper deletes itself at the end of `run`.
+/// Wraps a runnable whose `wake_at` deadline has come, to keep it alive in the pool's queue. The wrapper deletes itself
+/// at the end of `run`.
 class due_alarm final : public runnable {
  public:
   explicit due_alarm(std::shared_ptr<runnable> wrapped)
@@ -47,7 +48,7 @@ void pool_monitor::wake_at(instant deadline, std::shared_ptr<runnable> turn) {
   bool is_earliest = false;
   {
     const std::lock_guard lock{mutex_};
-    // A linear search is enough: each actor system that uses this pool has at most one alarm.
+    // A linear search is enough: each actor system that uses this pool has at most one pending `wake_at`.
     const auto existing =
         std::find_if(alarms_.begin(), alarms_.end(), [&](const auto& alarm) { return alarm.second == turn; });
     if (existing != alarms_.end()) replaced = alarms_.extract(existing);

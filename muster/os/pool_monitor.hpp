@@ -26,12 +26,12 @@ class pool_monitor {
  public:
   /// Starts the housekeeping thread. `threads` and `watch` must live until `stop` returns.
   void start(turn_threads& threads, actor_kernel::turn_watch& watch, const std::string& name);
-  /// Joins the thread. Alarms that are not yet due never run.
+  /// Stops and joins the monitor thread. Runnables from `wake_at` that are not yet due never run.
   void stop();
 
   /// Schedules `turn` to run at `deadline`; see `actor_executor::wake_at`.
   void wake_at(instant deadline, std::shared_ptr<runnable> turn);
-  /// Makes the thread call `turn_threads::check_threads` soon.
+  /// Makes the monitor thread check soon whether the pool has blocked threads or needs more threads.
   void request_check();
 
  private:

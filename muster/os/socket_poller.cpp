@@ -31,7 +31,8 @@ socket_poller::socket_poller()
 
 result<std::shared_ptr<socket_poller>> socket_poller::make() {
   std::shared_ptr<socket_poller> out{new socket_poller};
-  // Edge-triggered, so that each write is an event although the counter is never read.
+  // Watch the eventfd edge-triggered, so that each write causes one event although its counter is never reset by a
+  // read.
   epoll_event interest{.events = EPOLLIN | EPOLLET, .data = {.fd = out->interrupter_.get()}};
   if (!out->epoll_ || !out->interrupter_ ||
       ::epoll_ctl(out->epoll_.get(), EPOLL_CTL_ADD, out->interrupter_.get(), &interest) != 0) {

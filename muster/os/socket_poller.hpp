@@ -22,8 +22,9 @@ class socket_poller {
   /// Fails with `limit_exceeded` if the process has too many open files.
   [[nodiscard]] static result<std::shared_ptr<socket_poller>> make();
 
-  /// Runs `callback` once, as a system turn, when the socket has input or has failed. The callback must not block, and
-  /// may find nothing to read. Returns false if the kernel cannot watch another socket.
+  /// Runs `callback` once, on a pool thread and with priority over user actors, when the socket has input or has
+  /// failed. The callback must not block, and may find nothing to read. Returns false if the kernel cannot watch
+  /// another socket.
   [[nodiscard]] bool when_readable(int socket, task callback);
   /// Stops watching the socket. Call this before closing it. A callback that is already queued still runs.
   void forget(int socket);
@@ -46,7 +47,7 @@ class socket_poller {
   const file_descriptor epoll_;
   const file_descriptor interrupter_;
   std::mutex mutex_;
-  /// An entry for each socket that `epoll_` knows; null if no callback waits.
+  /// The pending callback of each socket that is registered with `epoll_`; null if the socket has none.
   std::unordered_map<int, std::unique_ptr<runnable>> callbacks_;
 };
 

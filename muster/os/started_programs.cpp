@@ -11,7 +11,8 @@ namespace {
 thread_local bool unblocks_for_children = false;
 
 void unblock_signals_after_fork() noexcept {
-  // Clear the flag in the child, so that any signal mask that the child sets later is passed on to its own children.
+  // This runs in the forked child. Clear the flag, so that signals are unblocked only once: if the child later blocks
+  // signals itself, its own children should inherit that mask.
   if (!std::exchange(unblocks_for_children, false)) return;
   sigset_t no_signals;
   sigemptyset(&no_signals);
@@ -21,7 +22,8 @@ void unblock_signals_after_fork() noexcept {
 }  // namespace
 
 void unblock_signals_in_started_programs() noexcept {
-  // Unlike the guard of a static variable, `pthread_once` also works in a process that was forked during the call.
+  // Use `pthread_once` instead of a static initialiser, because it also works in a process that was forked during the
+  // call.
   static pthread_once_t once = PTHREAD_ONCE_INIT;
   pthread_once(&once, [] { pthread_atfork(/*prepare=*/nullptr, /*parent=*/nullptr, &unblock_signals_after_fork); });
   unblocks_for_children = true;

@@ -57,9 +57,9 @@ class strand final : public executor {
     duration longest_turn{};
   };
 
-  /// Starts the thread, under a `scoped_signal_block`.
+  /// Starts the strand's thread, with signals blocked in it (see `scoped_signal_block`).
   explicit strand(options settings);
-  /// Calls `stop`.
+  /// Runs the queued functions and joins the thread, by calling `stop`.
   ~strand() override;
 
   /// Posts new work, such as a request. Fails with `limit_exceeded` if the queue is full, or `unavailable` after
@@ -74,8 +74,8 @@ class strand final : public executor {
   /// deadlines. Timers that are still pending when the strand stops never run. Thread-safe.
   timer at(instant deadline, task function);
 
-  /// Returns true if the timer was still pending. For a caller that is not on the strand, false can also mean that the
-  /// timer is running right now.
+  /// Cancels a timer, and returns true if it was still pending. For a caller that is not on the strand, false can also
+  /// mean that the timer is running right now.
   bool cancel(const timer& id);
 
   /// Replaces the hook that runs at the end of each turn. Call it on the strand or before the first `post`.
@@ -96,7 +96,8 @@ class strand final : public executor {
  private:
   void run() noexcept;
   void run_due_timers(instant cutoff);
-  /// Returns whether it has queued `function`. Sets `is_full` if `is_bounded` is true and the queue has no room.
+  /// Queues `function`. Returns false if the strand is stopping, or if `is_bounded` is true and the queue is full. In
+  /// the second case it also sets `is_full`.
   bool push(task& function, bool is_bounded, bool& is_full);
 
   const options options_;

@@ -33,12 +33,13 @@ runnable* turn_chain::run(const void* pool, runnable& first, thread_kind kind, i
   do {
     current_chain = {
         .pool = pool, .running = next, .is_brief = next->is_brief(), .is_on_sender = kind == thread_kind::sender};
-    // The runnable may be destroyed during this call.
+    // Do not dereference `next` after this call, which may destroy the runnable.
     next->run();
     next = current_chain.successor;
-    // A turn that reschedules itself is yielding to the queued turns, so end the chain.
+    // If a turn has rescheduled itself, it wants to yield to the queued turns. Setting `length` to the maximum ends
+    // this loop.
     length = next == current_chain.running ? length_max : length + 1;
-    // `can_run_inline` is true only for system turns, which may run on any kind of thread.
+    // A thread that may not run user code continues only with system turns, for which `can_run_inline` is true.
   } while (next != nullptr && length < length_max && (kind == thread_kind::user_slot || next->can_run_inline()));
   current_chain = outer;
   return next;
@@ -58,7 +59,8 @@ bool turn_chain::is_on_sender_thread(const void* pool) noexcept {
 
 bool turn_chain::try_set_successor(const void* pool, runnable& turn) noexcept {
   if (current_chain.pool != pool || current_chain.successor != nullptr) return false;
-  // Accept a successor only if the current turn will end soon: it is brief, or it is rescheduling itself.
+  // Let `turn` wait for this thread only if the current turn will end soon: it is declared short, or is rescheduling
+  // itself.
   if (!current_chain.is_brief && current_chain.running != &turn) return false;
   if (current_chain.is_on_sender ? !turn.can_run_inline() : needs_separate_thread(turn)) return false;
   current_chain.successor = &turn;

@@ -18,30 +18,33 @@ class turn_chain {
   /// user code (see `turn_kind`). A *user slot* is the permission of a pool thread to run user code (see
   /// `turn_schedule`).
   enum class thread_kind : std::uint8_t {
-    system_slot,  ///< a pool thread without a user slot: system turns only
-    user_slot,    ///< a pool thread with a user slot: all but `blocking` and `own_thread` turns
+    system_slot,  ///< a pool thread that may not run user code now: system turns only
+    user_slot,    ///< a pool thread that may run user code: all but `blocking` and `own_thread` turns
     sender,       ///< a thread that is sending a message to an actor: system turns only
   };
-  /// The maximum length of a chain. After that many turns, the next successor goes to the back of the pool's queue.
+  /// The most turns that run directly after each other on one thread. The next turn goes to the back of the pool's
+  /// queue.
   static constexpr int length_max = 8;
 
-  /// Runs `first` and its successors, and increments `length` for each turn. Returns null, or a successor that could
-  /// not run here because of `kind` or `length_max`. The caller must schedule that successor.
+  /// Runs `first`, then the turn that it scheduled to run next (its successor), and so on. Increments `length` for each
+  /// turn. Returns null, or a successor that could not run here because of `kind` or `length_max`. The caller must
+  /// schedule that successor.
   [[nodiscard]] static runnable* run(const void* pool, runnable& first, thread_kind kind, int& length) noexcept;
 
-  /// Records that this thread sends a message. Returns whether it may run the receiver inline, as a
-  /// `thread_kind::sender`.
+  /// Records that this thread sends a message. Returns whether it may run the receiver inline, inside `tell`.
   ///
-  /// The result is false in a brief turn, which can have a successor instead; so chains nest only once. It is also
-  /// false if the thread sends in rapid succession, because the pool can then handle many of its messages in one turn.
+  /// The result is false during a short, non-blocking turn (`runnable::is_brief`): the receiver can run right after
+  /// that turn, which avoids deeper nesting. It is also false if the thread sends in rapid succession, because the pool
+  /// can then handle many of its messages in one turn.
   [[nodiscard]] static bool record_send() noexcept;
   /// Records that this thread has run out of work, so that its next send does not count as being in rapid succession.
   static void record_pause() noexcept;
-  /// True if this thread is running a turn of `pool` as a `thread_kind::sender`.
+  /// True if this thread is running a turn of `pool` inline, inside its own call of `tell`.
   [[nodiscard]] static bool is_on_sender_thread(const void* pool) noexcept;
-  /// Makes `turn` the successor of the current turn. Returns false if the caller must queue it instead.
+  /// Arranges for `turn` to run on this thread right after the current turn. Returns false if the caller must queue it
+  /// instead.
   [[nodiscard]] static bool try_set_successor(const void* pool, runnable& turn) noexcept;
-  /// Removes and returns the current turn's successor, or null.
+  /// Removes and returns the turn that was to run on this thread right after the current one, or null if there is none.
   [[nodiscard]] static runnable* take_successor(const void* pool) noexcept;
 };
 

@@ -37,7 +37,8 @@ runnable* turn_schedule::start_turn(slot& turn_slot) noexcept {
   }
   system_in_a_row_ = 0;
   if (!can_start_user_turn) return nullptr;
-  // Turns of blocking actors go first. They have their own slots, so they take none from other user turns.
+  // Start the turns of blocking actors first. They have a separate concurrency limit, so they do not displace other
+  // user turns.
   const bool is_blocking = blocking_.waiting_with_slot() != 0;
   lane& chosen = is_blocking ? blocking_ : shared_;
   ++chosen.running;

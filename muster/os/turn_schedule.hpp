@@ -28,7 +28,7 @@ class turn_queue {
     first_ = &turn;
     ++size_;
   }
-  /// The queue must not be empty.
+  /// Removes and returns the first turn. The queue must not be empty.
   [[nodiscard]] runnable& pop() noexcept {
     --size_;
     return *std::exchange(first_, first_->queued_next);
@@ -50,27 +50,29 @@ class turn_queue {
 /// on its thread.
 class turn_schedule {
  public:
-  /// What a thread holds during a turn. `system` means that the turn needs no slot. `lent` means that the turn has
-  /// given up its shared slot and is still running.
+  /// The kind of slot (permission to run) that a thread holds during a turn. A `system` turn needs none. `lent` means
+  /// that a long turn has given its shared slot to a waiting turn, but is still running.
   enum class slot : std::uint8_t { none, system, shared, lent, blocking };
-  /// The maximum number of lent slots. Each of them costs one extra thread.
+  /// The most long-running turns that may give up their slot so that other turns can start. Each costs one extra
+  /// thread.
   static constexpr std::size_t lent_max = 256;
 
   turn_schedule(std::size_t shared_slots, std::size_t blocking_slots) noexcept
       : shared_{.slots = shared_slots}, blocking_{.slots = blocking_slots} {}
 
   void push(runnable& turn) noexcept { queue_of(turn).push_back(turn); }
-  /// Puts the turn at the front of its queue. But a turn that needs a shared slot and cannot start now goes to the
-  /// back.
+  /// Puts the turn at the front of its queue, so that it runs next. An ordinary user turn that cannot start now goes to
+  /// the back instead.
   void push_next(runnable& turn) noexcept;
 
   /// Returns the next turn for the calling thread and sets `turn_slot` to its slot. Returns null if no turn can start.
   [[nodiscard]] runnable* start_turn(slot& turn_slot) noexcept;
-  /// Counts turns that a thread ran directly after its previous turn, without `start_turn` (*followers* in
-  /// `turn_threads`).
+  /// Adds to the count of started turns those that bypassed the queue, because a thread ran them directly after its
+  /// previous turn.
   void count_followers(std::uint64_t count) noexcept { shared_.started += count; }
   void finish_turn(slot turn_slot) noexcept;
-  /// Frees the shared slot of a running turn. When that turn ends, pass `slot::lent` to `finish_turn`.
+  /// Stops counting a long turn towards the limit of concurrent user turns, so that a waiting turn can start. When the
+  /// long turn ends, pass `slot::lent` to `finish_turn`.
   void lend() noexcept;
 
   void add_thread() noexcept { ++threads_; }
@@ -87,7 +89,7 @@ class turn_schedule {
     return {.shared = shared_.figures(), .blocking = blocking_.figures(), .blocked_turns = lent_slots_};
   }
   [[nodiscard]] std::size_t blocking_slots() const noexcept { return blocking_.slots; }
-  /// The number of blocking turns that wait for a slot.
+  /// The number of blocking turns that must wait because the limit of concurrent blocking turns is reached.
   [[nodiscard]] std::size_t blocking_backlog() const noexcept {
     return blocking_.waiting.size() - blocking_.waiting_with_slot();
   }
@@ -98,12 +100,13 @@ class turn_schedule {
   [[nodiscard]] bool lacks_threads() const noexcept {
     return threads_ < threads_min() || (waiting_with_slot() != 0 && free_threads() < 2);
   }
-  /// True if an idle thread can exit and still leave one thread for each shared slot, one for each running `lent` or
-  /// `blocking` turn, and one for system turns.
+  /// True if the pool has more threads than it needs, so that an idle one may exit. It needs `threads_min()`, plus one
+  /// for each running turn whose slot is `lent` or `blocking`.
   [[nodiscard]] bool has_spare_threads() const noexcept {
     return threads_ > threads_min() + lent_slots_ + blocking_.running;
   }
-  /// True if turns wait for a shared slot and lending could free one.
+  /// True if turns are waiting because the limit of concurrent user turns is reached, and `lend` could still let one
+  /// start.
   [[nodiscard]] bool lacks_slots() const noexcept {
     return shared_.waiting.size() > shared_.waiting_with_slot() && lent_slots_ < lent_max;
   }
@@ -113,7 +116,7 @@ class turn_schedule {
   }
 
  private:
-  /// One kind of slot (shared or blocking), and the turns that use it.
+  /// The queue and the concurrency limit (`slots`) for one kind of user turn: shared or blocking.
   struct lane {
     std::size_t slots;
     std::size_t running{0};
@@ -122,7 +125,7 @@ class turn_schedule {
     [[nodiscard]] actor_kernel::executor_figures::lane figures() const noexcept {
       return {slots, running, waiting.size(), started};
     }
-    /// The number of queued turns for which a slot is free.
+    /// The number of queued turns that could start without exceeding the concurrency limit.
     [[nodiscard]] std::size_t waiting_with_slot() const noexcept { return std::min(waiting.size(), slots - running); }
   };
 

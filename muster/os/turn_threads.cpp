@@ -22,15 +22,15 @@ using slot = turn_schedule::slot;
 /// (see `turn_schedule`). A turn that is blocked and was already in progress at the previous check *lends* its slot: a
 /// waiting turn starts on another thread.
 constexpr duration check_interval{std::chrono::milliseconds{10}};
-/// Blocked turns tend to come in bursts, so after a slot was lent, `check_threads` uses this shorter interval for the
-/// next `quick_checks` checks.
+/// After `check_threads` has replaced a blocked turn, it uses this shorter interval for the next `quick_checks` checks,
+/// because blocked turns tend to come in bursts.
 constexpr duration quick_check_interval{std::chrono::milliseconds{1}};
 constexpr int quick_checks = 20;
-/// A long turn that computes keeps its slot longer than a blocked one, because extra threads do not speed up
-/// computation. It lends the slot only after this many checks in which no other turn got a shared slot. It must do so
-/// eventually, because it may be busy-waiting for a turn that needs the slot.
+/// After this many checks in which no new user turn could start, a CPU-bound turn gives its slot to a waiting turn. It
+/// gets more time than a blocked turn, because extra threads do not speed up computation. But it cannot keep the slot
+/// forever, because it may be busy-waiting for a queued turn.
 constexpr std::size_t checks_without_new_turn_max = 10;
-/// The maximum number of threads that one check inspects.
+/// The maximum number of threads that one call of `check_threads` inspects.
 constexpr std::size_t checked_threads_max = 32;
 /// How long an idle thread sleeps before it looks for work by itself (a *nap*). Linux adds 50 microseconds of timer
 /// slack. If an actor in a busy pool sends a message and then blocks, the receiver may wait this long.
@@ -130,8 +130,8 @@ void turn_threads::enqueue(runnable& turn, urgency turn_urgency) {
     if (is_in_shared_slot) queue_follower(*this_worker());
     schedule_.push(turn);
     update_allows_followers();
-    // Delay a streamed turn only if the sender is a pool thread, which can run that turn itself when it has finished
-    // sending.
+    // If the sender sends in rapid succession, the receiver's turn may be delayed to batch the messages. Allow that
+    // only if the sender is a pool thread, which can run the turn itself when it has finished sending.
     const bool is_streamed = turn_urgency == urgency::streamed && is_in_shared_slot;
     has_stream_ = has_stream_ || is_streamed;
     if (is_napping_ && (is_streamed || turn_urgency == urgency::may_gather || schedule_.has_only_a_follower())) {
@@ -204,15 +204,14 @@ void turn_threads::work() noexcept {
   while (true) {
     runnable* const turn = schedule_.start_turn(self.current_slot);
     if (turn == nullptr) {
-      // A turn that this thread has just queued may need a slot that a blocked turn holds. Only the monitor can free
-      // that slot.
+      // If turns are queued but none can start, wake the monitor thread. Blocked turns may be holding all the slots,
+      // and only the monitor can free those.
       if (schedule_.has_waiting_turns()) wake_monitor_if_needed();
       if (sleep(self, lock)) continue;
       break;
     }
-    // In a *chain*, each turn schedules the next, which runs ahead of the queued turns. So its length is limited.
-    // `successor` is the next turn of this thread's last chain; it could not run there, so it was queued (see below).
-    // If this thread gets that turn back, the chain continues. Any other turn begins a new chain.
+    // `chain_length` limits how many turns in a row may schedule each other ahead of the queue. Reset it, unless this
+    // turn continues the thread's last chain: `successor` is the turn that this chain had to queue (see below).
     if (turn != successor) chain_length = 0;
     ++self.turn_count;
     const auto blocking_since = self.current_slot == slot::blocking ? std::optional{now()} : std::nullopt;
@@ -277,7 +276,8 @@ bool turn_threads::sleep(worker& self, std::unique_lock<std::mutex>& lock) {
 
 bool turn_threads::should_nap() {
   const bool is_streaming = std::exchange(has_stream_, false) && schedule_.running_shared() != 0;
-  // Nap only if another thread polls the sockets, because a napping thread does not.
+  // Choose a short, timed sleep (a nap) only if another thread polls the sockets, because a napping thread does not
+  // poll.
   if (is_napping_ || spin_ != duration{0} || (poller_ && polling_ == 0)) return false;
   return is_streaming || pace_.judge_rapid(schedule_.started_shared(), schedule_.running_shared(), now());
 }
@@ -298,7 +298,7 @@ bool turn_threads::park(worker& self, std::unique_lock<std::mutex>& lock, std::o
     --waking_;
     return true;
   }
-  // The sleep timed out, so this thread is still on the idle stack.
+  // The sleep timed out, so no other thread has removed this one from `idle_workers_`. Remove it here.
   worker** link = &idle_workers_;
   while (*link != &self) link = &(*link)->next_idle;
   *link = self.next_idle;
@@ -394,8 +394,8 @@ bool turn_threads::lend_slots(std::unique_lock<std::mutex>& lock) {
     });
     if (match == long_turns.end() || candidate->current_slot != slot::shared || !schedule_.lacks_slots()) continue;
     if (!match->is_blocked) {
-      // This turn is using the CPU, not blocked, so wait longer before lending its slot. The wait grows with the number
-      // of such turns that have already lent theirs.
+      // This turn is using the CPU and is not blocked, so wait longer before giving its slot to a waiting turn. The
+      // wait grows with the number of CPU-bound turns that have already given up their slots.
       if (lending_.checks_without_new_turn < checks_without_new_turn_max * (1 + lending_.computing_lenders)) continue;
       lending_.checks_without_new_turn = 0;
       candidate->lent_while_computing = true;

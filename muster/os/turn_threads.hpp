@@ -49,29 +49,29 @@ class turn_threads {
     std::string name;
     std::size_t shared{1};    ///< the most turns of ordinary user actors that run at once
     std::size_t blocking{1};  ///< the most turns of the kind `turn_kind::blocking` that run at once
-    duration spin{0};         ///< see `actor_pool::options::spin`
-    /// A spare thread (see `turn_schedule::has_spare_threads`) exits after being idle for this long.
+    duration spin{0};         ///< how long an idle thread busy-waits for work before it sleeps
+    /// A thread that the pool no longer needs exits after being idle for this long.
     duration idle_timeout{std::chrono::seconds{5}};
-    actor_kernel::turn_watch* watch{nullptr};  ///< may be null; must outlive this object
+    actor_kernel::turn_watch* watch{nullptr};  ///< logs slow turns; may be null; must outlive this object
   };
   /// `pool` only identifies the pool that these threads belong to (see turn_chain.hpp). `wake_monitor` must make the
   /// monitor call `check_threads`. `wake_monitor` runs under this object's lock, so it must not call this object.
   turn_threads(options settings, const void* pool, std::function<void()> wake_monitor);
   turn_threads(const turn_threads&) = delete;
   turn_threads& operator=(const turn_threads&) = delete;
-  /// Before destruction, call `drain` and then stop the monitor.
+  /// Before destruction, call `drain` and then stop the `pool_monitor` thread.
   ~turn_threads();
 
   enum class urgency : std::uint8_t {
     normal,
-    may_gather,  ///< the turn may wait briefly for a napping thread, so that a burst of turns is handled together
+    may_gather,  ///< the turn may wait until a briefly sleeping thread wakes by itself, so that a burst is batched
     streamed,    ///< the calling thread sends messages in rapid succession, and will probably send more
   };
   void execute(runnable& turn, urgency turn_urgency = urgency::normal);
   /// Waits until no turn runs or waits.
   void drain();
-  /// Starts missing threads, and lends the slots of long turns. Returns when the monitor must call this function again;
-  /// `wake_monitor` may request an earlier call.
+  /// Starts missing threads, and lets waiting turns start in place of turns that take too long. Returns when the
+  /// monitor thread must call this function again; `wake_monitor` may request an earlier call.
   [[nodiscard]] instant check_threads();
   /// Estimates the time until a new blocking turn would finish; see `actor_executor::blocking_delay`.
   [[nodiscard]] duration blocking_delay();
@@ -88,8 +88,11 @@ class turn_threads {
     turn_schedule::slot current_slot{turn_schedule::slot::none};
     std::uint64_t turn_count{0};
     std::uint64_t turns_at_last_check{0};
-    bool lent_while_computing{false};  // the current turn lent its slot although this thread was not blocked
-    // The owner of this worker while it runs a turn in a shared slot; otherwise null.
+    // True if the current turn gave its slot to a waiting turn because it computed for a long time, not because it
+    // blocked.
+    bool lent_while_computing{false};
+    // The pool for which this thread may keep a turn in `follower`, to run it next. Set only during a turn in a shared
+    // slot.
     const turn_threads* keeps_followers_of{nullptr};
     std::atomic<runnable*> follower{nullptr};
     worker* next_idle{nullptr};
@@ -97,15 +100,17 @@ class turn_threads {
   };
   /// When the monitor calls `check_threads` next, in order of urgency: never, at `next_check`, or as soon as it can.
   enum class monitor_state : std::uint8_t { idle, check_scheduled, wake_requested };
-  /// The state that `check_threads` keeps between calls, to decide when to lend slots.
+  /// The state that `check_threads` keeps between calls, to decide when a long turn must give its slot to a waiting
+  /// turn.
   struct lending {
     instant next_check{};
-    int quick_checks_left{0};  // after a slot was lent, `check_threads` uses a shorter interval for a number of checks
+    int quick_checks_left{0};  // how many more times `check_threads` uses `quick_check_interval`
     std::uint64_t shared_turns_at_last_check{0};
     std::size_t checks_without_new_turn{0};
     std::size_t computing_lenders{0};  // the number of workers with `lent_while_computing` set
   };
-  /// Wakes an idle thread, if any was chosen. It may be called after unlocking, even if the pool is gone by then.
+  /// A deferred call that wakes one idle thread, or does nothing if it is empty. It is safe to call after unlocking,
+  /// even if the pool has been destroyed by then.
   struct wake_up {
     const thread_parker* parker{nullptr};
     std::shared_ptr<const socket_poller> poller{};
@@ -116,14 +121,15 @@ class turn_threads {
   [[nodiscard]] static worker*& this_worker() noexcept;
   void work() noexcept;
   void enqueue(runnable& turn, urgency turn_urgency);
-  /// Runs the turn and its followers without the lock. Returns the result of the last `turn_chain::run`.
+  /// Releases the lock, and runs `first` and the turns that it schedules to run next on this thread. Returns a turn
+  /// that could not run here and that the caller must queue, or null.
   [[nodiscard]] runnable* run(worker& self, runnable& first, int& chain_length, std::unique_lock<std::mutex>& lock);
   void queue_follower(worker& keeper);
   void update_allows_followers();
   /// Sleeps until there is work. Returns false if the thread should exit.
   [[nodiscard]] bool sleep(worker& self, std::unique_lock<std::mutex>& lock);
   [[nodiscard]] bool should_nap();
-  /// Sleeps on the stack of idle threads. Returns false if the timeout has ended the sleep.
+  /// Adds this thread to `idle_workers_`, and sleeps until it is woken. Returns false if the timeout expires first.
   bool park(worker& self, std::unique_lock<std::mutex>& lock, std::optional<duration> timeout);
   /// Waits in the poller, and queues the turns of the sockets that have input. Returns false if nothing happened.
   bool poll(std::unique_lock<std::mutex>& lock, duration spin, std::optional<duration> timeout);
@@ -133,9 +139,10 @@ class turn_threads {
   /// idle thread. The caller must invoke that function.
   [[nodiscard]] wake_up on_schedule_changed();
   void wake_monitor_if_needed();
-  /// Returns false if the operating system refuses another thread.
+  /// Starts one more pool thread. Returns false if the operating system refuses.
   [[nodiscard]] bool start_thread(std::unique_lock<std::mutex>& lock);
-  /// Lends the slots of long turns to waiting turns. Returns whether it lent any.
+  /// Lets waiting turns start in place of turns that have run or blocked for too long. Returns true if it freed any
+  /// slot.
   bool lend_slots(std::unique_lock<std::mutex>& lock);
 
   const void* const pool_;
@@ -144,7 +151,8 @@ class turn_threads {
   const duration idle_timeout_;
   const std::function<void()> wake_monitor_;
 
-  std::atomic<bool> allows_followers_{false};  // written under the lock
+  // True while a thread may keep a newly scheduled turn to run next, instead of queueing it. Written under the lock.
+  std::atomic<bool> allows_followers_{false};
 
   std::mutex mutex_;
   // Guarded by `mutex_`.
@@ -157,8 +165,8 @@ class turn_threads {
   bool is_interrupting_{false};            // the poller was interrupted, and no thread has received that event yet
   turn_pace pace_;
   actor_kernel::blocking_pace blocking_pace_;
-  bool is_napping_{false};  // a thread will look at the schedule soon, even if it is not woken
-  bool has_stream_{false};  // a user turn has scheduled a `streamed` turn since a thread last went to sleep
+  bool is_napping_{false};  // a thread sleeps only briefly, and will then look for work without being woken
+  bool has_stream_{false};  // an actor has sent messages in rapid succession since a thread last went to sleep
   monitor_state monitor_state_{monitor_state::idle};
   lending lending_;
   bool is_stopping_{false};

@@ -89,8 +89,8 @@ command_streams& open_streams() {
   return *streams;
 }
 
-/// Does what `popen` does, and adds the stream to `shells`. The C library does not know this stream, and so cannot
-/// close it in later commands. Therefore it is always closed on exec.
+/// Does what `popen` does, and adds the stream to `shells`. The stream is always close-on-exec, because the C library's
+/// own `popen` does not know it, and would let later commands inherit it.
 FILE* open_command(const char* command, std::string_view mode, std::map<int, pid_t>& shells) {
   const bool reads = mode.find('r') != std::string_view::npos;
   const bool writes = mode.find('w') != std::string_view::npos;
@@ -140,8 +140,9 @@ int wrapped_posix_spawnp(pid_t* child, const char* file, const posix_spawn_file_
   return spawn_unblocked(real_posix_spawnp, child, file, actions, attributes, arguments, environment);
 }
 
-// Unlike the C library's `system`, this wrapper does not ignore SIGINT and SIGQUIT while it waits. If calls of the two
-// overlapped, each would restore the signal actions that the other had set, and the signals could stay ignored forever.
+// Unlike the C library's `system`, this wrapper does not ignore SIGINT and SIGQUIT while it waits. If it did, and its
+// call overlapped with a call of the real `system`, each would restore the signal actions that the other had set, and
+// the signals could stay ignored forever.
 int wrapped_system(const char* command) {
   if (command == nullptr || !unblocks_signals_in_started_programs()) return real_system(command);
   pid_t shell = 0;

@@ -16,7 +16,7 @@ constexpr timer_key no_alarm{instant_never, 0};
 
 struct open_ask {
   ask_table::ask_ptr ask;
-  std::vector<std::shared_ptr<void>> tokens{};  ///< see `hold_until_ended`
+  std::vector<std::shared_ptr<void>> tokens{};  ///< released when the ask ends; see `hold_until_ended`
 };
 
 }  // namespace
@@ -25,7 +25,8 @@ struct alignas(cache_line_bytes) ask_table::shard {
   std::map<std::uint64_t, open_ask, std::less<>, short_lived_allocator<std::pair<const std::uint64_t, open_ask>>> asks;
   /// The timeouts of the asks, without those that have fired.
   std::set<timer_key, std::less<>, short_lived_allocator<timer_key>> timeouts;
-  /// The shard's entry in the `timer_queue`. It is never later than the first timeout, but its ask may have ended.
+  /// The shard's only timer in the `timer_queue`. It is due no later than the earliest timeout, and earlier if the ask
+  /// for which it was set has already ended.
   timer_key alarm_key{no_alarm};
   bool is_closed{false};
 };
@@ -63,7 +64,7 @@ bool ask_table::add(pending_ask& ask) {
   const timer_key& key = ask.timer();
   return shard_of(key.number).with([&](shard& locked) {
     if (locked.is_closed) return false;
-    // Numbers and timeouts usually arrive in order, so the hints avoid a search.
+    // Try to insert at the end, which avoids a search: a new ask usually has the highest number and the latest timeout.
     locked.asks.emplace_hint(locked.asks.end(), key.number, open_ask{&ask});
     locked.timeouts.emplace_hint(locked.timeouts.end(), key);
     if (key < locked.alarm_key) set_alarm(locked, key);
@@ -73,7 +74,7 @@ bool ask_table::add(pending_ask& ask) {
 
 void ask_table::remove(const pending_ask& ask) {
   const timer_key key = ask.timer();
-  // Return the extracted entry, so that the ask and its tokens are destroyed outside the lock.
+  // Return the extracted entry, so that it is destroyed outside the lock.
   (void)shard_of(key.number).with([&](shard& locked) {
     locked.timeouts.erase(key);
     return locked.asks.extract(key.number);
@@ -86,8 +87,8 @@ void ask_table::set_alarm(shard& locked, const timer_key& key) {
   if (locked.alarm_key != no_alarm) kernel_.timers().add(key, new alarm{*this});
 }
 
-// Handles one timeout per call. The next timeout gets a new alarm even if it is already due, so that timeouts and other
-// timers fire in the order of their times.
+// Handles one timeout per call. The next timeout gets a new entry in the timer queue even if it is already due, so that
+// timeouts and other timers fire in the order of their times.
 void ask_table::handle_alarm(std::uint64_t number) {
   ask_ptr expired;
   shard_of(number).with([&](shard& locked) {

@@ -38,8 +38,8 @@ class ask_table {
   [[nodiscard]] ask_ptr find(std::uint64_t number) const;
   /// The open asks that match, oldest first. `matches` runs under a lock.
   [[nodiscard]] std::vector<ask_ptr> find_all(const std::function<bool(const pending_ask&)>& matches) const;
-  /// Keeps a copy of `token`, unless it is null, until the asks that are open now have ended. Returns false if there
-  /// are none.
+  /// Keeps a copy of `token` until all asks that are open now have ended, so that its destructor can signal their end.
+  /// `token` may be null. Returns false if no ask is open.
   bool hold_until_ended(const std::shared_ptr<void>& token);
 
  private:

@@ -16,7 +16,7 @@ class block_cache {
   block_cache& operator=(const block_cache&) = delete;
   ~block_cache();
 
-  /// `bytes` must be a multiple of `sizeof(void*)`.
+  /// Allocates a block, from this thread's cache if possible. `bytes` must be a multiple of `sizeof(void*)`.
   [[nodiscard]] static void* allocate(std::size_t bytes);
   static void deallocate(void* block, std::size_t bytes) noexcept;
 

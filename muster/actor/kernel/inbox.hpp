@@ -19,21 +19,21 @@ class inbox {
   inbox& operator=(const inbox&) = delete;
   ~inbox();
 
-  /// The link to the envelope that comes next.
+  /// Returns the list pointer to the next envelope to handle, skipping those that wait for the actor's coroutines.
   [[nodiscard]] envelope*& next_link(const coroutine_set* coroutines) noexcept {
     return coroutines == nullptr ? first_ : link_after_waiting(*coroutines);
   }
   void put_next(std::unique_ptr<envelope> item, const coroutine_set* coroutines) noexcept;
 
   void hold(std::unique_ptr<envelope> item) { held_.push_back(std::move(item)); }
-  /// Moves the held envelopes back to the front of the inbox.
+  /// Moves the envelopes that `hold` has set aside back to the front of the inbox.
   void release(const coroutine_set* coroutines) noexcept;
   [[nodiscard]] std::vector<std::unique_ptr<envelope>> take_held() noexcept { return std::move(held_); }
 
-  /// Closes the mailbox and returns true, unless the mailbox or the inbox holds a message for a later instance
-  /// (`outlives_instance`).
+  /// Closes the mailbox and returns true. Returns false instead if a queued message should go to the actor's next
+  /// instance (`envelope::outlives_instance`).
   [[nodiscard]] bool try_close(mailbox& source) noexcept;
-  /// Closes the mailbox, and moves all envelopes to the held list; see `take_held`.
+  /// Closes the mailbox, and sets all remaining envelopes aside for the caller to collect with `take_held`.
   void close(mailbox& source);
 
  private:

@@ -14,12 +14,12 @@
 namespace muster::actor_kernel {
 namespace {
 
-/// How long a retired object may live after the last deadline of its requests. Without a limit, an endless loop would
-/// keep it alive.
+/// How long the coroutines of a failed and replaced actor object may run after the last deadline of its requests.
+/// Without a limit, an endless loop would keep the object alive.
 constexpr duration retirement_max = std::chrono::minutes{1};
 
-/// Extracts the entries of one generation, or of all. They are not erased in place, because the destructors of their
-/// messages are user code.
+/// Removes and returns the timers or watches of the actor object with generation `only`, or all if `only` is empty.
+/// They are not erased in place, because their messages' destructors are user code.
 template <typename Map>
 Map take_generation(Map& all, std::optional<std::uint64_t> only) {
   if (!only) return std::exchange(all, {});
@@ -195,7 +195,7 @@ void instance::unwatch(const any_ref& target) {
 }
 
 void instance::deliver_terminated(const endpoint_ptr& stopped) {
-  // The actor may have called `unwatch` while this signal was queued.
+  // Drop the notice if the watch no longer exists: the actor may have called `unwatch` while the notice was queued.
   if (!activities_) return;
   auto entry = activities_->watched.extract(refs::any(stopped));
   if (entry.empty()) return;

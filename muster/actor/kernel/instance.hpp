@@ -22,9 +22,10 @@ namespace muster::actor_kernel {
 
 class coroutine_set;
 
-/// Owns the object of the user's class, with its timers, watches, children and coroutines. Each of these records the
-/// *generation* of the object that started it, so a retired object can be cleaned up without affecting its successor.
-/// Only the actor's turns use this class, unless a comment says otherwise.
+/// Owns the object of the user's class, with its timers, watches, children and coroutines. A restart creates a new
+/// object with the next *generation* number. Each timer, watch, child and coroutine records its generation, so a
+/// replaced object can be cleaned up without affecting its successor. Only the actor's turns use this class, unless a
+/// comment says otherwise.
 class instance {
  public:
   using object_ptr = std::unique_ptr<void, void (*)(void*)>;
@@ -36,32 +37,34 @@ class instance {
 
   [[nodiscard]] void* object() const noexcept { return object_.get(); }
   void set_object(object_ptr made) noexcept { object_ = std::move(made); }
-  /// Destroys the coroutines, cancels the timers and watches, and asks the children to stop. If `retired` is set, only
-  /// that generation is affected. Returns the number of coroutines.
+  /// Destroys the coroutines, cancels the timers and watches, and asks the children to stop. If `retired` is set, this
+  /// applies only to the replaced actor object with that generation number. Returns the number of destroyed coroutines.
   std::size_t clean_up(std::optional<std::uint64_t> retired = {}) noexcept;
-  /// Cleans up, and destroys the object.
+  /// Calls `clean_up`, and then destroys the user's actor object.
   void end() noexcept;
-  /// Retires the object: it gets no more messages, and is destroyed when its last coroutine ends.
+  /// Retires the user's actor object: it gets no more messages, and is destroyed when its last coroutine ends.
   void retire();
   void end_idle_retired() noexcept;
-  /// Advances the generation before the next object is created.
+  /// Increments the generation, which numbers the actor's successive objects. Call it before creating the next object.
   void next_generation() noexcept { generation_.store(generation() + 1, std::memory_order_relaxed); }
-  /// The generation of the newest object. Any thread may call it.
+  /// The sequence number of the actor's newest object, which grows with each restart. Any thread may call this.
   [[nodiscard]] std::uint64_t generation() const noexcept { return generation_.load(std::memory_order_relaxed); }
-  /// True while the object of that generation is alive. Answers for any other generation are dropped.
+  /// True while the actor object with this generation number is alive. Once it is gone, the answers to its asks are
+  /// dropped.
   [[nodiscard]] bool has_generation(std::uint64_t wanted) const noexcept;
-  /// Restores `origin` as the current work context. Returns false if the object of its generation no longer exists.
+  /// Restores the context that was saved with a callback. Returns false if the actor object that saved it no longer
+  /// exists.
   [[nodiscard]] bool try_continue(const work_context& origin) noexcept;
 
   // --- the object's timers, watches, children and coroutines ---
 
-  /// A timer with a zero `period` fires once.
+  /// Delivers `item` after `delay`, and then after each `period`. With a zero `period`, the timer fires only once.
   timer_id set_timer(duration delay, duration period, std::unique_ptr<envelope> item);
   bool cancel_timer(timer_id id);
   [[nodiscard]] bool timer_overtakes(std::uint64_t number) const noexcept;
   void deliver_timer(std::uint64_t number);
 
-  /// If `notification` is not null, it is delivered instead of `terminated`.
+  /// Watches `target`. When it stops, this actor gets `notification`, or `terminated` if `notification` is null.
   void watch(const any_ref& target, std::unique_ptr<envelope> notification);
   void unwatch(const any_ref& target);
   void deliver_terminated(const endpoint_ptr& stopped);

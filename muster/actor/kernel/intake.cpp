@@ -38,7 +38,8 @@ tell_outcome intake::refuse_stopped(const message_type& type, on_refusal refusal
 
 [[gnu::flatten]] bool intake::try_begin_observed(envelope& item) {
   const request_ptr& request = item.request;
-  // Brief system actors are not traced or measured, because their work for one message serves many senders.
+  // Skip traces and metrics for system actors that can run inline, because their work for one message serves many
+  // senders.
   if ((item.trace || meter_.shared() != nullptr) && !item.is_encoded && !owner_.can_run_inline()) {
     owner_.work().trace = std::move(item.trace);
     owner_.work().run = new handler_run{
@@ -63,7 +64,7 @@ bool intake::try_take(const request_ptr& request) {
 }
 
 bool intake::admit_call(const request_time& time, const message_type& type, const any_ref& reply_to) {
-  // Nodes of release 0.4.0 send no `request_record`, so create one from the time in the call.
+  // Nodes of release 0.4.0 send no `request_record`, so create one from the start and deadline in the message.
   if (!owner_.work().request) owner_.work().request = new request_record{/*ask_number=*/0, time, /*ask_depth=*/0};
   const auto refusal = admission_.judge(*owner_.work().request, type, owner_.executor());
   if (!refusal) return true;

@@ -37,7 +37,8 @@ class intake {
   [[nodiscard]] bool take_place() noexcept {
     return capacity_ == 0 || queued_count_.fetch_add(1, std::memory_order_relaxed) < capacity_;
   }
-  /// If the request would probably expire in the mailbox, undoes the reservation and returns false.
+  /// Admits a request to the mailbox. If it would probably expire there, frees the place from `take_place` and returns
+  /// false.
   [[nodiscard]] bool try_enter(request_record& request);
   tell_outcome refuse_full(const message_type& type, on_refusal refusal_mode);
   tell_outcome refuse_stopped(const message_type& type, on_refusal refusal_mode);
@@ -55,20 +56,22 @@ class intake {
   // --- from the actor's turns ---
 
   void handle_decoded(const request_record& request) noexcept { admission_.handle_decoded(request); }
-  /// Sets up the work context for the message. Returns false if the asker has timed out and withdrawn it.
+  /// Makes the message's request and trace current, before its handler runs. Returns false if the asker has timed out
+  /// and withdrawn the request.
   [[nodiscard]] bool try_begin(envelope& item) {
     return (!item.request && !item.trace && meter_.shared() == nullptr) || try_begin_observed(item);
   }
-  /// Returns false for a call that has expired or probably would, and makes it a dead letter.
+  /// Returns true if the request's handler may start. A request that has expired, or probably would, becomes a dead
+  /// letter instead, and its ask fails.
   [[nodiscard]] bool admit_call(const request_time& time, const message_type& type, const any_ref& reply_to);
   void handle_blocking_call();
-  /// Records the outcome of the current request. Returns the `call_reply::queued_time` for the answer.
+  /// Records the outcome of the current request. Returns how long it and the handler's own asks waited in mailboxes.
   duration handle_answered(request_outcome outcome);
   [[nodiscard]] ask_origin origin_of_asks();
 
  private:
   [[nodiscard]] bool try_begin_observed(envelope& item);
-  /// Takes a request for its handler. Returns false if its ask has withdrawn it.
+  /// Claims a request for its handler. Returns false if the asker has already timed out and withdrawn the request.
   [[nodiscard, gnu::noinline]] bool try_take(const request_ptr& request);
 
   cell& owner_;

@@ -16,7 +16,7 @@ enum class life_stage : std::uint8_t {
   starting,     ///< no instance; waiting for the previous instance's children to stop
   loading,      ///< the constructor, `on_start` or a coroutine of `on_start` runs
   running,
-  retired,   ///< the instance gets no more messages, but its coroutines run on; it has no successor yet
+  retired,   ///< the instance has failed and gets no more messages, but its coroutines continue; not yet replaced
   stop_due,  ///< the actor will stop after the current handler
   stopping,  ///< waiting for the children to stop
 };
@@ -38,7 +38,7 @@ enum class life_event : std::uint8_t {
   retire,
   fail,
   quit,  ///< the instance calls `self.stop()`
-  halt,  ///< the actor must stop for any other reason, such as a lost lease
+  halt,  ///< the actor must stop for an outside reason, such as a lost lease
   begin_stop,
   renew,
 };

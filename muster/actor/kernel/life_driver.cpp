@@ -27,7 +27,8 @@ constexpr message_type stop_operation{"its stop", {}};
 
 void schedule_stall_check(cell& actor, const stop_schedule& times) {
   if (!actor.instance().has_open_coroutines()) return;
-  // Wait briefly even after `patient_until`: an ask may soon fail anyway, because its target is stopping too.
+  // Wait briefly even if the grace period (`patient_until`) is over. The ask that a coroutine awaits may soon fail by
+  // itself, because its target is stopping too.
   const duration delay = std::max(times.patient_until - actor.now(), times.stall_time / 4);
   actor.instance().set_timer(delay, /*period=*/duration{0}, make_signal(lane::overtakes, [times](cell& checked) {
                                instance& current = checked.instance();
@@ -62,7 +63,7 @@ bool life_driver::has_lost_lease() const { return lease_ && lease_->has_expired(
 // --- orders to stop ---
 
 void life_driver::order_stop(stop_order order) {
-  // Queue a signal even for `now`, because the flag alone would not wake an idle actor.
+  // For an immediate stop, set the flag and also queue a signal, because the flag alone would not wake an idle actor.
   if (order == stop_order::now) must_stop_now_.store(true, std::memory_order_relaxed);
   const lane taken = order == stop_order::without_waiting ? lane::overtakes : lane::in_order;
   owner_.signal(make_signal(taken, [order](cell& actor) { actor.life().handle_order(order); }));
@@ -87,8 +88,8 @@ void life_driver::give_up() {
 
 void life_driver::handle_order(stop_order order) {
   instance& current = owner_.instance();
-  // Forward only urgent orders. The children get `drained` later, in `clean_up`, because the coroutines may still need
-  // them.
+  // Pass only an urgent stop on to the children now. In a graceful stop, `clean_up` stops them later, because this
+  // actor's coroutines may still need them.
   if (order > std::max(cycle_.order, stop_order::drained)) {
     for (cell* const child : current.children()) child->life().order_stop(order);
   }
@@ -208,7 +209,7 @@ bool life_driver::try_set_aside(std::unique_ptr<envelope>& item) noexcept {
 void life_driver::discard_held() noexcept {
   for (auto& held : owner_.inbox_.take_held()) {
     auto item = std::move(held);
-    if (item->type() == nullptr) continue;  // a signal
+    if (item->type() == nullptr) continue;  // drop internal signals without a dead letter
     owner_.intake().handle_left(*item);
     if (tenure_ && !has_lost_lease()) tenure_->take_leftover(item);
     if (item) owner_.intake().reject_leftover(*item);
@@ -276,11 +277,12 @@ void life_driver::begin_stop() noexcept {
 }
 
 void life_driver::report_lost_coroutines(std::size_t count) const noexcept {
-  if (cycle_.order != stop_order::without_waiting && !has_lost_lease()) return;  // the program asked for this stop
+  // Warn only if the stop was forced, and not if the program itself requested it.
+  if (cycle_.order != stop_order::without_waiting && !has_lost_lease()) return;
   const life_driver* root = this;
   while (root->parent_) root = &root->parent_->life();
-  // Thousands of entities may lose their coroutines at once, so only count them here. The region that hosts the
-  // entities logs the total.
+  // For singletons and entities, only count the destroyed coroutines, because thousands of entities may stop at once.
+  // Their host logs the total.
   if (root->tenure_) return root->tenure_->count_lost_coroutines(count);
   owner_.write(event{severity::warning, "coroutines_destroyed"}
                    .with("name", owner_.path())
@@ -299,7 +301,7 @@ bool life_driver::try_end() noexcept {
   if (current.object() != nullptr && !has_lost_lease()) run_supervised(stop_operation, [&] { owner_.call_on_stop(); });
   {
     const turn_watch::scope watched{owner_, stop_operation};
-    current.end();  // `on_stop` may have added timers or watches
+    current.end();  // destroys the object, and cancels any timers or watches that `on_stop` added
   }
   if (may_renew() && !owner_.inbox_.try_close(owner_.mailbox_)) {
     if (cycle_.order != stop_order::none) order_stop(cycle_.order);  // the next instance must stop too
@@ -307,7 +309,7 @@ bool life_driver::try_end() noexcept {
     return false;
   }
 
-  // `kernel.remove` drops the actor system's reference to the cell, which may be the last one.
+  // Keep the cell alive until this function returns, because `kernel.remove` below may drop the last other reference.
   const endpoint_ptr ended{&owner_};
   kernel_state& kernel = *owner_.shared_kernel();
   owner_.inbox_.close(owner_.mailbox_);

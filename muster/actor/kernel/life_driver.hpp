@@ -32,12 +32,13 @@ class life_driver {
   /// Queues a request to stop. `now` takes effect after the current message, and `without_waiting` as soon as the actor
   /// would have to wait for a coroutine.
   void order_stop(stop_order order);
-  /// After `times.patient_until`, stops the actor if all its coroutines have stalled.
+  /// Stops the actor if, after `times.patient_until`, all its coroutines are only in long sleeps or long waits for
+  /// answers.
   void stop_when_stalled(const stop_schedule& times);
   /// Closes the mailbox because the actor system's shutdown has timed out. The actor stops as soon as it can run.
   void give_up();
   [[nodiscard]] bool must_stop_now() const noexcept { return must_stop_now_.load(std::memory_order_relaxed); }
-  /// True for singletons, entities and their children.
+  /// True if the actor may run only while its lease is valid, as do singletons, entities and their children.
   [[nodiscard]] bool is_leased() const noexcept { return lease_ != nullptr; }
   [[nodiscard]] cell* parent() const noexcept { return parent_.get(); }
   [[nodiscard]] std::uint64_t parent_generation() const noexcept { return parent_generation_; }
@@ -51,19 +52,22 @@ class life_driver {
   [[nodiscard]] const life_cycle& cycle() const noexcept { return cycle_; }
   void quit() noexcept { apply(life_event::quit); }
   void handle_order(stop_order order);
-  /// Ends the backoff if this is the backoff timer. Returns false for any other timer.
+  /// If `timer_number` is the timer that delays a restart, ends that backoff. Returns false for any other timer.
   [[nodiscard]] bool try_end_backoff(std::uint64_t timer_number) noexcept;
 
-  /// True if `advance` has nothing to do.
+  /// True if the actor is running normally and has no lease to check, so that the caller can skip `advance`.
   [[nodiscard]] bool is_steady() const noexcept { return cycle_.takes_messages() && !must_stop_now() && !is_leased(); }
   enum class step : std::uint8_t { none, started, ended };
-  /// Starts or stops an instance if that is due. After `ended` the cell may be gone.
+  /// Starts or stops the actor's instance if that is due. If the result is `step::ended`, the actor's cell may have
+  /// been destroyed.
   [[nodiscard]] step advance() noexcept;
-  /// Delivers, holds or discards an envelope.
+  /// Delivers an envelope to the actor. If the actor cannot take it now, keeps it for later, or discards it during a
+  /// stop.
   void handle(std::unique_ptr<envelope> item) noexcept;
-  /// Calls the instance's `on_drained` and returns true, unless no instance may run now.
+  /// Calls the actor's `on_drained` and returns true. Returns false if the actor is not running or has lost its lease.
   bool call_on_drained() noexcept;
-  /// Called when the mailbox is empty. Returns true if that makes the actor stop.
+  /// Called when the mailbox is empty. Stops a singleton or entity that should stop once it is idle, and then returns
+  /// true.
   [[nodiscard]] bool stops_when_idle() noexcept { return tenure_ && try_wind_up(); }
 
  private:
@@ -71,7 +75,8 @@ class life_driver {
   [[nodiscard]] bool has_lost_lease() const;
   [[nodiscard]] bool may_renew() const;
   [[nodiscard]] bool try_wind_up() noexcept;
-  /// Holds or discards the envelope and returns true, or returns false if it must be delivered now.
+  /// If the actor cannot take the envelope now, keeps it for later or discards it, and returns true. Returns false if
+  /// the caller must deliver it.
   [[nodiscard]] bool try_set_aside(std::unique_ptr<envelope>& item) noexcept;
   void discard_held() noexcept;
 
@@ -79,7 +84,8 @@ class life_driver {
   /// restarts or stops the actor. `operation` names the message or other activity in the log.
   template <typename Function>
   void run_supervised(const message_type& operation, Function&& function) noexcept;
-  /// One attempt of `run_supervised`. Returns true if an exception was thrown but the actor's coroutines keep running.
+  /// Calls `function` and resumes the coroutines that it woke. Returns true if an exception interrupted this, but the
+  /// remaining coroutines must still be resumed.
   template <typename Function>
   [[nodiscard]] bool is_interrupted(const message_type* operation, Function&& function) noexcept;
   void recover(const message_type& operation) noexcept;
@@ -89,7 +95,8 @@ class life_driver {
   [[nodiscard]] bool handle_failure(const message_type& operation, std::string_view cause);
 
   void start() noexcept;
-  /// Prepares for the next instance after a restart, a retirement or a renewal.
+  /// Prepares to replace the actor's instance: advances the generation, applies `event`, and starts any restart
+  /// backoff.
   void prepare_next_instance(life_event event) noexcept;
   void begin_stop() noexcept;
   void report_lost_coroutines(std::size_t count) const noexcept;
@@ -103,7 +110,8 @@ class life_driver {
   const std::unique_ptr<tenure> tenure_;
   const std::string_view actor_type_;
   life_cycle cycle_;
-  // Set before `stop_order::now` is queued, so that the actor sees the order before its queued messages.
+  // Set for `stop_order::now`. The actor checks this flag between messages, so it stops without handling its queued
+  // messages.
   std::atomic<bool> must_stop_now_{false};
   supervisor supervisor_;
   timer_key backoff_timer_{};

@@ -7,10 +7,10 @@
 
 namespace muster::actor_kernel {
 
-/// Whether a signal overtakes the envelopes that are held back for the actor's coroutines.
+/// Whether an internal signal skips ahead of the messages that are waiting for the actor's coroutines to end.
 enum class lane : bool { in_order, overtakes };
 
-/// A signal that calls `function(cell&)` in the actor's turn.
+/// Creates a signal (an internal mailbox item) that calls `function(cell&)` in the actor's turn.
 template <typename Function>
 [[nodiscard]] std::unique_ptr<envelope> make_signal(lane taken, Function function) {
   class signal final : public envelope {

@@ -15,7 +15,7 @@ class tenure {
   enum class verdict : std::uint8_t {
     begin,
     hold,
-    release,  ///< judge the held envelopes again, and then this one
+    release,  ///< requeue the envelopes that were set aside, followed by this one, and decide on each again
   };
 
   tenure() = default;
@@ -23,7 +23,8 @@ class tenure {
   tenure& operator=(const tenure&) = delete;
   virtual ~tenure() = default;
 
-  /// Decides whether an envelope is delivered now or held. Called only while an instance accepts messages.
+  /// Decides whether an envelope is delivered now or set aside for later. Called only while an instance accepts
+  /// messages.
   [[nodiscard]] virtual verdict judge(cell& actor, const envelope& item) = 0;
   /// Called just before the actor handles a message.
   virtual void handle_begun(cell& actor) = 0;
@@ -31,7 +32,7 @@ class tenure {
   virtual void handle_progress(cell& actor) = 0;
   /// If true, the actor does not restart, and stops as soon as it has nothing to do.
   [[nodiscard]] virtual bool winds_down() const noexcept = 0;
-  /// True if a new instance should replace the stopping one when an envelope with `outlives_instance` is queued.
+  /// True if the stopping actor should start a new instance when messages for its singleton or entity are still queued.
   [[nodiscard]] virtual bool renews(const cell& actor) const noexcept = 0;
   /// Called in order for each message that no instance will handle. A message left in `item` becomes a dead letter.
   virtual void take_leftover(std::unique_ptr<envelope>& item) noexcept = 0;

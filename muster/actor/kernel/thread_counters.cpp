@@ -9,8 +9,8 @@ namespace {
 static_assert(thread_slots_max == std::numeric_limits<std::uint64_t>::digits);
 
 std::atomic<std::uint64_t> taken_slots{0};  // one bit per slot
-// This thread's slot. It is not a member of `slot_lease`, because other thread-local destructors may send messages, and
-// so read it, after the lease is destroyed.
+// This thread's index into the per-thread counters. It is not a member of `slot_lease`, because it must outlive that
+// object: other thread-local destructors may still send messages, which reads the index.
 thread_local std::size_t own_slot{slot_not_chosen};
 
 class slot_lease {

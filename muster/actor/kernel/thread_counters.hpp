@@ -11,12 +11,12 @@ namespace muster::actor_kernel {
 inline constexpr std::size_t cache_line_bytes = 64;
 inline constexpr std::size_t thread_slots_max = 64;
 
-/// A number below `thread_slots_max` that no other living thread has. Returns `thread_slots_max` if all were taken at
-/// this thread's first call, or if the thread is exiting.
+/// Returns this thread's *slot*: an index below `thread_slots_max` that no other living thread has. Returns
+/// `thread_slots_max` if no slot was free at this thread's first call, or if the thread is exiting.
 [[nodiscard]] std::size_t this_thread_slot() noexcept;
 
 inline constexpr std::size_t slot_not_chosen = thread_slots_max + 1;
-/// Like `this_thread_slot`, but returns `slot_not_chosen` instead of choosing a slot.
+/// Returns this thread's index from `this_thread_slot` if it already has one, and otherwise `slot_not_chosen`.
 [[nodiscard]] std::size_t known_thread_slot() noexcept;
 
 /// An array of exact counters that many threads increase often, and that is read rarely. Each thread writes to a shard
@@ -59,7 +59,8 @@ class thread_counters {
   }
 
  private:
-  /// Updates the shared shard, and gives this thread its own for later updates, if a slot and memory are available.
+  /// The slow path for a thread without its own counters: updates the shared counters atomically. Then allocates a
+  /// shard for this thread's later updates, if a thread slot and memory are available.
   template <typename Change>
   [[gnu::noinline]] void update_without_shard(Change change) noexcept {
     change([this](std::size_t index, std::uint64_t amount) {
@@ -70,8 +71,8 @@ class thread_counters {
     by_slot_[slot].store(new (std::nothrow) shard, std::memory_order_release);
   }
 
-  /// The shard of each thread slot, owned by this object. A thread that reuses a slot keeps adding to the same shard.
-  /// The entries from `thread_slots_max` on stay null.
+  /// Each thread's counters, indexed by `this_thread_slot` and owned by this object. A new thread that reuses an index
+  /// keeps adding to the same counters. The entries from `thread_slots_max` on stay null.
   std::array<std::atomic<shard*>, slot_not_chosen + 1> by_slot_{};
   shard shared_;
 };
