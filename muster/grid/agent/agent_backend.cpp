@@ -74,8 +74,8 @@ result<bool> agent_backend::can_answer(const consul::query& asked) {
   if (const auto& near = asked.wanted.near; !near.empty() && near != consul::own_node) {
     const auto of_hosts = known->of_topic(agents::all_hosts);
     agent_.want(std::string{agents::all_hosts}, of_hosts == agents::coverage::known);
-    // Wait for the hosts if they are on their way, but do not fail without them. They are needed only to sort by
-    // nearness, and an unsorted answer is still useful.
+    // Wait for the list of hosts if a replica is about to send it, but do not fail without it. It is needed only to
+    // sort by nearness, and an unsorted answer is still useful.
     if (of_hosts != agents::coverage::unknown) found = std::max(found, of_hosts);
   }
   if (found != agents::coverage::unknown) return found == agents::coverage::known;
@@ -95,7 +95,8 @@ agent_backend::freshness agent_backend::age() const {
 }
 
 void agent_backend::confirm(const api::responder& done) {
-  // The replica first sends its pending changes, so the agent is up to date when the answer arrives.
+  // Bring the agent up to date by making any consistent read at the replica, which sends its pending changes before the
+  // answer.
   pass_on(/*sender=*/{}, {"GET", "/v1/status/leader?consistent"}, sink_of(done));
 }
 
@@ -114,7 +115,8 @@ void agent_backend::administer(const api::credentials& sender, const std::string
 void agent_backend::edit(const api::credentials& sender, const std::string& /*user*/, api::request asked,
                          const catalog::service_edit& wanted, const api::responder& done) {
   if (!is_external(wanted)) return agent_.edit(wanted, sender.is_on_this_machine, consul::answer_with(done, wanted));
-  // Remove a token that this agent has ignored, from the header and the query, because the replica would reject it.
+  // Do not forward a token that is unknown or lacks the right to register. The agent has admitted the caller without
+  // it, but the replica would reject it. Also drop the query string, which may hold the token.
   auto admitted = sender;
   const auto given = api::parse_authorization(sender.authorization);
   const auto owner = given ? find_token(given->secret).value_or(std::nullopt) : std::nullopt;

@@ -14,7 +14,8 @@ class agent_backend final : public front_end::consul_backend {
  public:
   agent_backend(agent_driver& agent, const config::agent_settings& settings);
 
-  /// Any thread may call the next three functions.
+  /// Returns the rules that decide which HTTP requests the agent admits. Any thread may call it, as well as `judge` and
+  /// `pass_on`.
   [[nodiscard]] const api::admission_rules& rules() const noexcept { return rules_; }
   [[nodiscard]] api::admission judge(const api::credentials& sender, api::right needed) const;
   void pass_on(const api::credentials& sender, api::request asked, const agent_driver::call_sink& sink) const;

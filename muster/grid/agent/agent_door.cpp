@@ -119,8 +119,8 @@ void agent_front_end::pass_on(const std::shared_ptr<os::http_exchange>& exchange
     const auto& request = exchange->request();
     backend_.pass_on(sender, {request.method, request.target, std::move(body)}, sink_for(exchange, sender));
   };
-  // Authorize first, so that an unauthorized caller can neither load the link to the replica nor fill memory with a
-  // body.
+  // Check the caller's rights before reading the body, so that an unauthorized caller can neither fill the agent's
+  // memory nor cause traffic to the replica.
   const bool is_read = exchange->request().method == "GET";
   const auto user = backend_.judge(sender, is_read ? api::right::read : api::right::register_services);
   if (!user) {

@@ -13,7 +13,7 @@ namespace {
 constexpr duration want_repeat_interval = std::chrono::minutes{1};
 constexpr duration unknown_want_repeat_interval = std::chrono::milliseconds{100};
 
-/// Consul's clients expect a node to keep its id, so the id is derived from the name.
+/// Derives a node id from the agent's name, because Consul's clients expect that id to stay the same across restarts.
 std::string node_id_of(std::string_view name) {
   prng random{agents::hash_of_name(name)};
   return uuid::random(random).str();
@@ -45,8 +45,8 @@ result<void> agent_driver::open() {
   if (!edits && !has_resumed_) {
     return fail(edits.error().code, "Muster.Agent.Services.Directory: {}", edits.error().message);
   }
-  // Valid files may still conflict with an id that a caller has registered. Start anyway, because only a running agent
-  // can deregister that id.
+  // Start even if the definition files cannot be applied. Valid files may conflict with an id that a caller has
+  // registered, and only a running agent can deregister that id.
   const auto defined =
       edits ? core_->handle_definitions(*std::move(edits), os::wall_clock_ms(), strand_.now()) : fail(edits.error());
   if (!defined) {
@@ -188,8 +188,8 @@ void agent_driver::start_probe(const services::probe& wanted) {
   if (wanted.check.kind != catalog::check_kind::script) {
     return checks_.run(wanted, current_guard().guard_for(wanted.check.origin), done);
   }
-  // Check the setting here too: a script check from an earlier start may still be stored, if the definition files could
-  // not be applied.
+  // Run a script only if script checks are enabled now. One may still be stored from an earlier start, if the
+  // definition files could not be applied since.
   options_.settings.runs_scripts
       ? scripts_.run(wanted.check, done)
       : done({.output = "this agent runs no scripts, because it was started without --script-checks"});

@@ -47,7 +47,7 @@ class agent_driver {
     std::function<void(agents::link_id)> close;
     std::function<void()> on_knowledge;  ///< called when the result of `current` has changed
     os::process_tools processes;
-    std::function<uuid()> database;  ///< see `os::state_file`
+    std::function<uuid()> database;  ///< returns the id of the grid's database, to detect files of another grid
   };
 
   agent_driver(options settings, ports dependencies);
@@ -63,10 +63,10 @@ class agent_driver {
   /// Stops the agent, after finishing any disk write in progress. Callers that still wait get no answer.
   void stop(bool is_reload = false);
 
-  /// Whether this process was started by a reload, and has taken over the previous process's knowledge.
+  /// Whether this process was started by a reload, and has taken over the previous process's cached service data.
   [[nodiscard]] bool has_resumed() const noexcept { return has_resumed_; }
 
-  /// The `HOST:PORT` of the servers that the agent knew before this start.
+  /// The `HOST:PORT` of the server agents that the agent knew before this start.
   [[nodiscard]] const std::vector<std::string>& former_servers() const noexcept { return found_notes_.servers; }
   /// Returns the agent's latest data. Never null.
   [[nodiscard]] std::shared_ptr<const agents::knowledge> current() const noexcept {
@@ -78,16 +78,17 @@ class agent_driver {
   void handle_drained(bool is_drained);
   void handle_servers(std::vector<node_protocol::server_status> changed);
   void handle_address_lost(bool is_lost);
-  /// Applies a caller's edit; see `agent::handle_edit`. Also fails with `permission_denied` for a check that the agent
-  /// may not run.
+  /// Applies a caller's change to the services registered at this agent. Fails with `permission_denied` for a health
+  /// check that the agent may not run, and with the errors of `agent::handle_edit`.
   void edit(catalog::service_edit wanted, bool is_from_own_machine, const edit_done& done);
   /// Reads the service definition files again. If one is invalid, nothing changes.
   void reload(const edit_done& done);
-  /// Records that a caller reads the topic, so that the agent subscribes to it. This is cheap if `is_known`.
+  /// Records that a caller reads a topic (usually a service name), so that the agent subscribes to it. Set `is_known`
+  /// if the agent already has the topic's data, which makes repeated calls cheap.
   void want(const std::string& topic, bool is_known);
   /// Asks a replica to start an idle on-demand service. The request may be lost, so repeat it while a caller waits.
   void start_service(const services::wake_request& wanted);
-  /// Passes the request to a replica, and sets its id.
+  /// Assigns an id to an HTTP request, and forwards it to a replica. `sink` gets the answer.
   void call(agents::http_call request, const call_sink& sink);
 
  private:

@@ -7,16 +7,16 @@
 
 namespace muster::agent_runtime {
 
-/// Applies `services::agent_may_call` to an agent's checks. The settings must outlive this object and the guards that
-/// it returns.
+/// Keeps an agent's health checks from connecting to forbidden addresses, such as the arbiter or a cloud's metadata
+/// service. The settings must outlive this object and the guards that it returns.
 class check_guard {
  public:
   check_guard(const config::agent_settings& settings, std::vector<std::string> arbiter_urls);
 
   /// Returns the guard that approves each connection of a check.
   [[nodiscard]] probes::address_guard guard_for(const catalog::check_origin& origin) const;
-  /// Sets the origin of the edit's checks, and fails if one of them targets a forbidden IP address. A host name is not
-  /// resolved here; its addresses are verified each time the check runs.
+  /// Records in the edit's health checks whether a local caller registered them, and fails if one of them targets a
+  /// forbidden IP address. A host name is not resolved here; its addresses are verified each time the check runs.
   [[nodiscard]] result<void> admit(catalog::service_edit& wanted, bool is_from_own_machine) const;
 
  private:

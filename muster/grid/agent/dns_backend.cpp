@@ -20,8 +20,8 @@ agents::coverage want_names(agent_driver& agent, const agents::knowledge& knowle
     worst = std::max(worst, need(name));
     has_own |= view.by_name.get(name) != nullptr;
   }
-  // A DNS name can match several service names. Until a replica has sent the list of services, the agent does not know
-  // whether all of those exist. If one of them has a local instance, answer anyway.
+  // A DNS name can stand for several services, and until a replica has sent the list of services, the agent cannot tell
+  // which of them exist. Answer anyway if one of them has an instance on this machine.
   if (worst == unknown && has_own && !knowledge.facts) worst = known;
   return names.nodes.empty() ? worst : std::max(worst, need(std::string{agents::all_hosts}));
 }

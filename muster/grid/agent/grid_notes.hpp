@@ -13,11 +13,11 @@ struct grid_notes {
   std::vector<std::string> servers{};  ///< the most recently learnt first
   std::vector<std::string> arbiter_urls{};
 
-  /// Reads the notes. Returns empty notes if the file is missing or unusable.
+  /// Reads the saved addresses. The result is empty if the file is missing or unusable.
   [[nodiscard]] static grid_notes load(const os::state_file& file, event_log& log);
   [[nodiscard]] result<void> save(const os::state_file& file) const;
-  /// Returns the notes updated with `facts`. Keeps a limited number of servers that are down now, because they may be
-  /// the only ones running at the next start.
+  /// Returns a copy that includes the addresses in `facts`. It keeps a limited number of server agents that are down
+  /// now, because they may be the only ones running at the next start.
   [[nodiscard]] grid_notes with(const agents::grid_facts& facts) const;
 
   friend bool operator==(const grid_notes&, const grid_notes&) = default;

@@ -29,8 +29,8 @@ class knowledge_file {
   void start() {
     strand_.post([this] { look(); });
   }
-  /// Stops the background thread, and saves one last time. Later calls do nothing. `handed_over`, the remaining TTLs,
-  /// is set only for a reload.
+  /// Stops the background thread, and saves one last time. Later calls do nothing. For a reload, `handed_over` gives
+  /// each TTL check's remaining time, which is saved for the next process.
   void stop(const std::optional<services::ttl_remainders>& handed_over);
 
  private:

@@ -27,7 +27,8 @@ result<void> check_trusted_writers(const std::filesystem::path& whole, path_role
   struct stat status {};
   ::stat("/", &status);
   const auto machine_root = status.st_uid;  // the owner of "/", which may not be 0 inside a user namespace
-  // `exists` fails for a loop of symbolic links, which keeps the recursion below finite.
+  // Check first that the path exists. That also rejects a loop of symbolic links, on which the recursion below would
+  // never end.
   std::error_code failure;
   if (!std::filesystem::exists(whole, failure) || ::lstat(whole.c_str(), &status) != 0) {
     return fail(errc::permission_denied,

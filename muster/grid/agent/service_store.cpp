@@ -151,8 +151,8 @@ void service_store::reset_stale_results(std::vector<catalog::registration>& reco
   for (auto& record : records) {
     const auto before = record.checks;
     for (auto& [check, last] : record.checks) {
-      // Keep the result of a TTL check if the agent was down for less than the TTL, because no renewal may have been
-      // due.
+      // Reset the check's result if the agent was down for too long. A TTL check keeps its result if the downtime was
+      // shorter than the TTL, because its program need not have missed a renewal.
       const std::chrono::milliseconds ttl{check.kind == catalog::check_kind::ttl ? check.interval_ms : 0};
       if (absence > std::max<duration>(ttl, short_absence_max) && last.status != catalog::health::critical) last = {};
     }
@@ -160,7 +160,7 @@ void service_store::reset_stale_results(std::vector<catalog::registration>& reco
     const catalog::stored_registration voided{std::make_shared<const catalog::registration>(record)};
     changes.push_back({record.instance.id, row_of(voided).value});
   }
-  if (!changes.empty()) (void)store(changes);  // a full disk must not keep the agent from starting
+  if (!changes.empty()) (void)store(changes);  // ignore errors, so that the agent can start with a full disk
 }
 
 void service_store::mark_alive() const {

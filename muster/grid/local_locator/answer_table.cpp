@@ -26,7 +26,7 @@ std::string key_of(const ice_request& request) {
 
 }  // namespace
 
-// Each stored answer is a key and a reply. A bare file (one without an envelope) begins with the byte 1, and has a
+// Each stored answer is a key and a reply. A file in the older format (`is_bare`) begins with the byte 1, and has a
 // checksum after each answer.
 answer_table::answer_table(const envelope::opened& stored) {
   byte_reader in{byte_view{stored.content}.subspan(stored.is_bare ? 1 : 0)};

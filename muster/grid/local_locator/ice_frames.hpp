@@ -9,7 +9,7 @@
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
 
-/// The server side of Ice's protocol 1.0. The source is the page "Protocol Messages" of Ice's manual.
+/// The server side of Ice's protocol 1.0, as specified on the page "Protocol Messages" of Ice's manual.
 namespace muster::local_locator {
 
 inline constexpr std::size_t frame_header_bytes = 14;

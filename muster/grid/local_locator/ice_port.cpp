@@ -171,7 +171,7 @@ ice_port::ice_port(tcp::acceptor acceptor, std::function<void(const call_pointer
       take_{std::move(take)},
       budget_{std::make_shared<os::port_budget>(os::full_port_log{"Muster.Node.Locator.Endpoint", &log})},
       connections_max_{ice_connections_max} {
-  // Leave file descriptors for the node's servers.
+  // Limit the connections to a quarter of the file descriptor limit, to leave enough for the node's servers.
   if (rlimit files{}; ::getrlimit(RLIMIT_NOFILE, &files) == 0) {
     connections_max_ = std::min<std::size_t>(connections_max_, files.rlim_max / 4);
   }
@@ -188,7 +188,8 @@ void ice_port::accept() {
     }
     if (!acceptor_.is_open()) return;
     if (!failure) return accept();
-    retry_timer_.expires_after(std::chrono::milliseconds{100});  // most likely no file descriptor is free
+    // Pause before accepting again, because the failure most likely means that no file descriptor is free.
+    retry_timer_.expires_after(std::chrono::milliseconds{100});
     retry_timer_.async_wait([this](error_code) { accept(); });
   });
 }

@@ -48,8 +48,8 @@ class ice_call {
 
 using call_pointer = std::shared_ptr<ice_call>;
 
-/// Accepts Ice connections without TLS. This class replaces Ice's own run time, which cannot inherit a listening socket
-/// as a reload requires. Only the thread that runs the `io_context` may call it.
+/// Accepts Ice connections without TLS. Ice's own run time is not used, because it cannot take over the previous
+/// process's listening socket after a reload. Only the thread that runs the `io_context` may call it.
 class ice_port {
  public:
   ice_port(boost::asio::ip::tcp::acceptor acceptor, std::function<void(const call_pointer&)> take, event_log& log);
@@ -64,7 +64,8 @@ class ice_port {
   friend class ice_connection;
 
   void accept();
-  /// Sends heartbeats while requests are open. An activation may take longer than a client's idle timeout.
+  /// Sends heartbeats while requests are unanswered, because starting a server may take longer than a client's idle
+  /// timeout.
   void schedule_heartbeats();
 
   boost::asio::ip::tcp::acceptor acceptor_;

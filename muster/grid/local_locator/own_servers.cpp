@@ -58,8 +58,8 @@ catalog::encoded_proxy active_proxy(const std::vector<grid_node::own_server>& se
 caller_relation relation_of(const os::local_connection& connection, int server_pid) {
   if (server_pid == 0) return caller_relation::unknown;
   if (os::belongs_to_server(connection, server_pid)) return caller_relation::own;
-  // Check only now whether the server has exited. If it exited while `belongs_to_server` ran, its child processes were
-  // not recognised as belonging to it.
+  // Check whether the server has exited only after `belongs_to_server`. An exit during that call makes it miss the
+  // server's child processes, so the result is then `unknown` rather than `foreign`.
   const auto process = os::read_process(server_pid);
   return process && !process->has_ended ? caller_relation::foreign : caller_relation::unknown;
 }
@@ -138,7 +138,8 @@ void own_servers::check_caller(const call_pointer& call, const registration& wan
       return refuse(call, wanted,
                     fmt::format("under TLS, only the processes of server '{}' may register '{}'", server, wanted.id));
     }
-    // Retry shortly. The node has not yet seen the program start, or has not yet seen its wrapper script exit.
+    // Retry shortly, because the server's process is not known yet: the node has not seen the program start, or has not
+    // seen its wrapper script exit.
     slow_work_.post([=, this] {
       slow_work_.at(slow_work_.now() + std::chrono::milliseconds{2},
                     [=, this] { inbox_->post([=, this] { find_owner(call, wanted, [] {}); }); });

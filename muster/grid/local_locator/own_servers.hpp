@@ -17,7 +17,9 @@ namespace muster::local_locator {
 class own_servers {
  public:
   enum class search : std::uint8_t {
-    active_adapter,  ///< does not match groups, because a filter may have excluded the local member
+    /// Match only an active adapter's own id, not its replica group's, because the group's filter may have excluded
+    /// this adapter.
+    active_adapter,
     active_member,
     with_activation,
   };

@@ -8,7 +8,8 @@
 
 namespace muster::local_locator {
 
-/// The content of the file `locator-port`.
+/// The port that the local locator has chosen because its configured port was taken. It is saved in the file
+/// `locator-port`.
 struct port_choice {
   std::uint16_t wanted{0};  ///< the port that was configured when the choice was made
   std::uint16_t chosen{0};  ///< 0 if there is no choice

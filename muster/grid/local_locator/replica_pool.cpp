@@ -21,11 +21,12 @@ constexpr duration ping_delay = milliseconds{150};
 constexpr duration ping_answer_time = milliseconds{350};
 constexpr int ping_timeout_ms = 3000;
 constexpr duration registration_timeout = seconds{30};
-/// How long a busy replica may be silent before the cache is used. A stale answer is worse than a late one.
+/// How long the replicas may be silent before requests are answered from the cache. They may merely be busy, and a
+/// stale answer is worse than a late one.
 constexpr duration alone_delay = seconds{2};
 constexpr duration replica_wait_max = seconds{3};
-/// After the node's start, requests may wait this long before they fail. A node that reaches no replica loads its
-/// servers' stored configurations only after 5 s.
+/// How long requests may wait after the node's start before they fail. It must exceed the 5 s after which a node that
+/// reaches no replica loads its servers' stored configurations.
 constexpr duration start_wait_max = seconds{6};
 
 std::shared_ptr<Ice::ObjectPrx> without_tls(const std::shared_ptr<Ice::ObjectPrx>& registry) {
@@ -177,7 +178,7 @@ void replica_pool::handle_failure(const job_pointer& open, const replica_pointer
   } catch (const Ice::UnknownLocalException& refusal) {
     open->call->answer(ice_answer::failure(refusal.unknown, reply_status::local_exception));
   } catch (const Ice::UnknownException& refusal) {
-    // A replica answers with this exception if it is stopping or overloaded.
+    // The replica is probably stopping or overloaded. Record its refusal, so that the request goes to another one.
     open->refusers.insert(target);
     open->refusal = ice_answer::failure(refusal.unknown);
   } catch (const Ice::MemoryLimitException&) {
@@ -206,7 +207,8 @@ void replica_pool::ping(const replica_pointer& target, instant now) {
   target->locator->ice_invocationTimeout(ping_timeout_ms)
       ->ice_pingAsync([finish] { finish(/*is_heard=*/true); },
                       [finish, connection](const std::exception_ptr&) {
-                        // The connection may be half-open. Closing it also fails the requests that wait on it.
+                        // Close the connection after a failed ping, because it may be half-open. That also fails the
+                        // requests that wait on it.
                         if (connection) connection->close(Ice::ConnectionClose::Forcefully);
                         finish(/*is_heard=*/false);
                       });

@@ -168,7 +168,8 @@ class threaded_server final : public server {
     is_for_adapter(call->request) ? servers_->locate(call, own_servers::search::with_activation, pass_on) : pass_on();
   }
 
-  /// Clears the cache when the grid's database changes, because answers from a former grid are worse than none.
+  /// Clears the cache when the id of the grid's database changes, because answers from a former grid are worse than
+  /// none.
   void follow(const uuid& database) {
     const auto former = std::exchange(database_, database);
     if (former != database && !former.is_none()) answers_.clear();
@@ -264,7 +265,8 @@ class threaded_server final : public server {
   uuid database_{options_.grid()->database};  ///< the database from which `answers_` came
   const os::state_file answers_file_{.path = options_.directory / "locator-answers",
                                      .database = [this] { return options_.grid()->database; }};
-  /// This file is not tied to a database, because the node's servers may keep their objects in a new grid.
+  /// Caches the well-known objects of this node's servers. Unlike `answers_file_`, it stays valid if the node joins a
+  /// new grid, because the servers may keep their objects there.
   const os::state_file objects_file_{options_.directory / "locator-objects"};
   answer_table answers_;
   answer_table own_objects_;

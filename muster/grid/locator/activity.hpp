@@ -18,8 +18,8 @@ enum class startability : std::uint8_t {
   startable,  ///< its server starts on demand
   starting,   ///< its server is being activated
   awaited,    ///< its node is expected to connect and report its servers soon
-  /// Its server is stopping, is slow to start, or has just failed to start. Or its node misses pings, or has not
-  /// reported the server.
+  /// The adapter is tried only if no other is active. Either its server is stopping, is slow to start or has just
+  /// failed to start, or its node misses pings or has not reported the server.
   last_resort,
   /// It cannot become active: its node is down, or its server is disabled, or the server does not start on demand, or
   /// the server already runs without this adapter.
@@ -94,7 +94,7 @@ struct activation_candidates {
   std::vector<std::string> adapters{};  ///< in the order of the load-balancing policy
   std::size_t wanted_count{1};          ///< how many adapters the answer should contain
 
-  /// The adapters that form the answer if all goes well.
+  /// Returns the first `wanted_count` adapters, which form the answer if they all become active.
   [[nodiscard]] std::vector<std::string> chosen() const {
     return {adapters.begin(), adapters.begin() + static_cast<std::ptrdiff_t>(std::min(wanted_count, adapters.size()))};
   }

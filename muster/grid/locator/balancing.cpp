@@ -49,8 +49,8 @@ usable_members usable_members_of(const catalog::replica_group& group, const acti
   return members;
 }
 
-// An adapter's descriptor may name a replica group that no application defines yet. Such a group gets default settings
-// with `n_replicas = 0`, which means that a reply contains all members.
+// Returns the settings of a replica group. If adapters name the group but no application defines it yet, returns
+// defaults with `n_replicas = 0`, so that a reply contains all members.
 const descriptor::replica_group_entry& settings_of(const catalog::replica_group& group) {
   static const auto undeployed_settings = [] {
     descriptor::replica_group_entry settings;
@@ -76,8 +76,8 @@ bool has_precedence(const candidate& left, const candidate& right) {
 
 std::uint32_t member_hash(std::string_view id) noexcept { return static_cast<std::uint32_t>(catalog::hash_bytes(id)); }
 
-// Returns the index of the member that follows `last` in `list`, which is sorted by id. A simple request counter would
-// skip or repeat members whenever the list grows or shrinks.
+// Returns the index of the member that follows `last` in `list`, which is sorted by id. Round robin uses this instead
+// of a request counter, which would skip or repeat members whenever the list grows or shrinks.
 std::size_t position_after(round_robin_turn last, const candidates& list, const catalog::replica_group& group) {
   const std::size_t position = last.position;
   if (position < list.size() && member_hash(list[position].id()) == last.member) return (position + 1) % list.size();
@@ -142,7 +142,7 @@ usable_members ordered_members_of(const catalog::replica_group& group, const act
                                   round_robin_counters* counters, prng& random) {
   auto members = usable_members_of(group, activity, requested);
   order_by_policy(members.preferred, group, activity, counters, random);
-  // A request advances the round robin only once, in the list that it tries first.
+  // Pass the round-robin counters only if there was no preferred member, so that one request advances them only once.
   order_by_policy(members.last_resort, group, activity, members.preferred.empty() ? counters : nullptr, random);
   return members;
 }

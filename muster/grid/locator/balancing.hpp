@@ -25,11 +25,12 @@ namespace muster::locator {
 struct selection {
   /// The active members that form the answer. Their number is at most the group's `n-replicas`.
   boost::container::small_vector<catalog::proxy_view, 8> proxies;
-  /// Empty unless the request should wait for a member that is not active.
+  /// The members to activate before answering. Empty unless the request should wait for an inactive member.
   activation_candidates to_activate;
 };
 
-/// An order that overrides a group's policy: an earlier choice of that policy, or the result of a user's filter.
+/// An order of a replica group's members that overrides its load-balancing policy. It comes from a user's filter, or
+/// repeats what the policy chose earlier for the same request.
 struct member_preference {
   std::vector<std::string> first{};  ///< adapter ids
   bool excludes_others{false};

@@ -20,7 +20,7 @@ struct request {
 
 struct no_params {};
 
-/// `IceGrid::LoadSample`.
+/// Selects one of a node's load averages. The values match `IceGrid::LoadSample`.
 enum class load_sample : std::uint8_t { one_minute = 0, five_minutes = 1, fifteen_minutes = 2 };
 
 struct type_and_sample {

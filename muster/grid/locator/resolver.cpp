@@ -60,7 +60,8 @@ locate_result found_with_dummy_identity(const proxy_view& proxy, bytes& out) {
   return found(out);
 }
 
-// An application's adapter may name a group that no application defines. Such a group is treated as deployed.
+// Whether the replica group exists only through registrations at run time. A group with a deployed member is not
+// dynamic, even if no application defines the group itself.
 bool is_dynamic(const catalog::replica_group& group) { return !group.is_deployed() && group.deployed_members.empty(); }
 
 struct dynamic_member {
@@ -97,7 +98,8 @@ locate_result merge_dynamic_members(const view& current, const catalog::replica_
   return merger.finish();
 }
 
-// Members may publish the same endpoint, such as that of a load balancer. The answer lists it only once.
+// Merges the members' endpoints into one proxy. An endpoint that several members publish, such as a load balancer's, is
+// listed only once.
 locate_result merge_deployed_members(std::span<const proxy_view> members, bytes& buffer) {
   if (members.size() == 1) return found_with_dummy_identity(members.front(), buffer);
   if (std::ranges::none_of(members, &proxy_view::has_endpoints)) return unavailable();

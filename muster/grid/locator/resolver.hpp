@@ -60,8 +60,8 @@ class resolver {
   [[nodiscard]] locate_result find_adapter(const view& current, std::string_view id, encoding requested, prng& random,
                                            bytes& buffer);
 
-  /// Like `find_adapter`, for a request that has waited for adapters to become active, or for a filter. That request
-  /// has already advanced the group's round robin, so this function does not advance it again.
+  /// Repeats `find_adapter` after the request has waited for adapters to become active, or for a filter's result. It
+  /// does not advance the group's round robin, because the first attempt has done so.
   [[nodiscard]] static locate_result find_adapter_again(const view& current, std::string_view id, encoding requested,
                                                         prng& random, bytes& buffer,
                                                         const member_preference& preference);
@@ -69,7 +69,8 @@ class resolver {
   /// Returns the id of the replica group's filter, which is an empty string for a dynamic group. Returns nothing if
   /// `id` is not a replica group.
   [[nodiscard]] static std::optional<std::string_view> filter_of(const view& current, std::string_view id) noexcept;
-  /// The input of a group's filter: the members that may answer, in the order of the policy.
+  /// Returns the ids of the replica group's members that could serve the request, in load-balancing order. This list is
+  /// the input of the group's filter.
   [[nodiscard]] std::vector<std::string> list_members(const view& current, std::string_view group, encoding requested,
                                                       prng& random);
 

@@ -8,7 +8,7 @@ round_robin_counters::round_robin_counters() : slots_{std::make_unique<std::arra
 
 std::atomic<round_robin_turn>* round_robin_counters::last_turn_of(std::string_view group) noexcept {
   const std::uint64_t hash = catalog::hash_bytes(group) | 1U;  // never 0, which marks a free slot
-  // The lowest bit is always 1, so the index does not use it.
+  // Shift out the hash's lowest bit, which is always 1, before computing the slot index.
   const std::size_t first_slot = static_cast<std::size_t>(hash >> 1U) % capacity;
   for (std::size_t probe = 0; probe < probes_max; ++probe) {
     slot& entry = (*slots_)[(first_slot + probe) % capacity];

@@ -16,9 +16,10 @@ struct alignas(std::uint64_t) round_robin_turn {
   std::uint16_t successor{0};  ///< the low 16 bits of the next member's hash
 };
 
-/// Keeps the last turn of each replica group that has round-robin balancing. Lock-free; any thread may use it.
+/// Remembers the member that was chosen last in each replica group that has round-robin balancing. Lock-free; any
+/// thread may use it.
 ///
-/// The turns form a hash table of fixed size, so memory stays bounded even if many groups come and go. At its first
+/// The entries form a hash table of fixed size, so memory stays bounded even if many groups come and go. At its first
 /// request, a group probes a few slots and claims the first free one.
 class round_robin_counters {
  public:

@@ -73,7 +73,8 @@ class builtins_builder {
     add(single_proxy("Locator-" + replica.name, replica.client), locator_type, /*is_listed=*/false);
     add(single_proxy("InternalRegistry-" + replica.name, replica.internal), internal_registry_type);
     if (replica.is_master) {
-      // Also give the master the identities with its name as a suffix, which it has while it is a slave.
+      // Also register the master's objects under the names that they have while it is a slave, such as
+      // `Registry-<replica>`.
       const auto add_alias = [&](std::string_view name, const encoded_proxy& adapter, std::string_view type) {
         add(single_proxy(fmt::format("{}-{}", name, replica.name), adapter), type, /*is_listed=*/false);
       };

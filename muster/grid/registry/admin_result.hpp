@@ -48,13 +48,14 @@ using admin_result = tl::expected<T, admin_error>;
 template <typename T>
 using admin_answer = std::function<void(const admin_result<T>&)>;
 
-/// Makes the error side of an `admin_result`.
+/// Wraps an error so that it can be returned as a failed `admin_result`.
 [[nodiscard]] inline tl::unexpected<admin_error> refuse(error cause, admin_failure failure = admin_failure::refused,
                                                         std::string name = {}) {
   return tl::unexpected<admin_error>{{std::move(cause), failure, std::move(name)}};
 }
 
-/// Wraps the `answer` of a start or a stop, so that it succeeds if the server is already in the wanted state.
+/// Wraps the callback of a request to start or stop a server. The wrapper reports success if the server is already in
+/// the wanted state.
 [[nodiscard]] inline admin_answer<void> accepting_conflict(admin_answer<void> answer) {
   return [answer = std::move(answer)](const admin_result<void>& outcome) {
     outcome || outcome.error().cause.code == errc::conflict ? answer({}) : answer(outcome);

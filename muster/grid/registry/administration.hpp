@@ -65,7 +65,8 @@ class administration : public std::enable_shared_from_this<administration> {
 
   /// Runs only the checks of `add_object`. A caller uses it before making a remote call to learn the object's type.
   [[nodiscard]] result<void> may_add_object(const catalog::encoded_proxy& proxy) const;
-  /// The next three functions refuse an identity in the same category as the registry's own objects.
+  /// Adds a well-known object. Like `update_object` and `remove_object`, it rejects an identity whose category is
+  /// reserved for the registry's own objects.
   void add_object(const requester& caller, catalog::encoded_proxy proxy, std::string type, done answer);
   void update_object(const requester& caller, catalog::encoded_proxy proxy, done answer);
   void remove_object(const requester& caller, const Ice::Identity& id, done answer);
@@ -146,9 +147,10 @@ class administration : public std::enable_shared_from_this<administration> {
   void drain_node(const requester& caller, const std::string& name, node_protocol::drain_node command, bool is_forced,
                   const done& answer);
 
-  /// Removes an inactive replica from the grid; see `role_keeper::retire`.
+  /// Makes the replicas forget the replica `name`. Fails if that replica is unknown or still running.
   void forget_replica(const requester& caller, const std::string& name, done answer) const;
-  /// Removes an agent that is gone from the grid; see `service::retire_agent`.
+  /// Makes the registry forget the agent `name`. Fails if that agent is still running, or if servers are deployed on
+  /// it.
   void forget_agent(const requester& caller, const std::string& name, done answer) const;
   /// Makes the replica `name` the master; see `role_keeper::promote`.
   void promote_replica(const requester& caller, const std::string& name, bool force, done answer) const;
@@ -159,7 +161,8 @@ class administration : public std::enable_shared_from_this<administration> {
   /// Returns the name of the daemon that handles requests about `process`: a server's node, or else the node or replica
   /// itself. Fails if the process is unknown.
   [[nodiscard]] admin_result<std::string> host_of(const process_name& process) const;
-  /// `call_facet` and `read_file` may call `answer` on any thread.
+  /// Calls an operation on an admin facet of a server, a node or a replica. Here and in `read_file`, `answer` may run
+  /// on any thread.
   void call_facet(const requester& caller, const process_name& process, node_protocol::facet_call call,
                   admin_answer<node_protocol::facet_reply> answer) const;
   void read_file(const process_name& process, node_protocol::file_read request,
@@ -193,7 +196,8 @@ class administration : public std::enable_shared_from_this<administration> {
   void enqueue(application_request request);
   /// If `policy.waits`, wraps `answer` so that it waits until the servers are healthy. Call it before the change.
   [[nodiscard]] done with_wait(const std::string& name, const update_policy& policy, done answer) const;
-  // The next two functions run on the strand.
+  // Proposes a change of an application when its turn in `queue_` has come. This function and `await_rollout` run on
+  // the strand.
   void begin_change(const application_request& request);
   void await_rollout(const std::string& application, const update_policy& policy, replication::serial serial,
                      done answer);
@@ -204,7 +208,7 @@ class administration : public std::enable_shared_from_this<administration> {
                       done answer) const;
   void take_restart_steps(const requester& caller, const std::string& id, const update_policy& policy,
                           const done& answer) const;
-  /// Runs on the strand.
+  /// Sends the drain command to the node, unless it would cause an outage and is not forced. Runs on the strand.
   void begin_drain(const requester& caller, const std::string& name, node_protocol::drain_node command, bool is_forced,
                    const done& answer);
   /// Runs `work` on the strand. If the replica has stopped, calls `answer` with an error instead.
@@ -215,8 +219,8 @@ class administration : public std::enable_shared_from_this<administration> {
 
   const config::registry_settings& settings_;
   const ports ports_;
-  change_queue queue_;           ///< used only on the strand
-  change_queue token_removals_;  ///< used only on the strand
+  change_queue queue_;           ///< orders the changes of applications; used only on the strand
+  change_queue token_removals_;  ///< orders the removals of tokens; used only on the strand
   rollout_keeper rollouts_{*this, ports_.service};
   disruption_guard disruptions_{ports_.service, rollouts_};
 };

@@ -62,7 +62,8 @@ admin_result<void> check_no_distribution(const std::string& application, bool ap
 
 admin_result<void> verdict_of(const std::string& application, const deployment::rollout_outcome& outcome) {
   if (outcome.failures.empty()) return {};
-  // The change is not undone: removing the servers that it added would delete any data that they already have.
+  // Report the failed servers, but do not undo the change: removing the servers that it added would delete any data
+  // that they already have.
   auto reason = fmt::format("the change of application `{}' is stored, but not all of its servers could{}\n{}",
                             application, problems::installation_marker, join_truncated(outcome.failures, "\n"));
   if (outcome.has_kept_data) {
@@ -216,7 +217,8 @@ void administration::enqueue(application_request request) {
   if (const auto allowed = may_change(); !allowed) return request.answer(refuse(allowed.error()));
   const auto shared_request = share(std::move(request));
   auto push = [self = shared_from_this(), shared_request] {
-    // This object owns the queue, so a queued task must not own this object: that would be a reference cycle.
+    // Capture a plain reference. This object owns the queue, so a `shared_ptr` to it in a queued task would be a
+    // reference cycle.
     const auto queued = self->queue_.push(shared_request->kind,
                                           [&owner = *self, shared_request] { owner.begin_change(*shared_request); });
     if (!queued) shared_request->answer(refuse(queued.error()));
@@ -226,12 +228,13 @@ void administration::enqueue(application_request request) {
 }
 
 void administration::begin_change(const application_request& request) {
-  // Another session may have taken the lock while this change was waiting.
+  // Check the update lock again, because another session may have taken it while this change was queued.
   if (const auto allowed = ports_.service.sessions().check_lock(request.caller.id); !allowed) {
     request.answer(refuse_access(allowed.error()));
     return queue_.finish();
   }
-  // The nodes learn of a change from the committed state, which lacks the update policy, so pass that separately.
+  // Pass the update policy to the node registry directly. It learns of the change itself from the committed catalog,
+  // which does not contain the policy.
   const bool has_style = request.kind == change_queue::kind::exclusive;
   if (has_style) {
     ports_.service.nodes().set_update_style({.application = request.application,
@@ -256,7 +259,7 @@ void administration::await_rollout(const std::string& application, const update_
                                    replication::serial serial, done answer) {
   const auto state = ports_.service.current();
   if (const auto* stored = state->view.state.find_application(application)) {
-    // `owned` is the expanded application, without the entries whose names were already taken.
+    // Log the warnings about the descriptor. They are stored in `owned`, the part of the application that is in effect.
     for (const auto& warning : stored->owned->warnings) {
       ports_.log.write(
           event{severity::warning, "application_warning"}.with("application", application).with("message", warning));
@@ -318,7 +321,7 @@ admin_result<void> administration::patch_server(const std::string& id) const {
   const auto server = server_info(id);
   if (!server) return tl::unexpected{server.error()};
   const auto application = application_info(server->application);
-  // The application may have been removed since the call of `server_info`.
+  // If the application has been removed since the call of `server_info`, report the server as unknown.
   if (!application) return refuse(application.error().cause, admin_failure::server_unknown, id);
   return check_no_distribution(server->application, has_distribution((*application)->descriptor), *server->descriptor);
 }

@@ -40,7 +40,7 @@ void administration::call_facet(const requester& caller, const process_name& pro
                                   [](const admin_result<void>&) {});
     answer = [&strand = ports_.service.sessions().strand(), write_audit = std::move(write_audit),
               inner_answer = std::move(answer)](const admin_result<node_protocol::facet_reply>& outcome) {
-      // An Ice user exception (`is_ok` is false) means that the process refused the call, and refusals are not audited.
+      // Do not audit a call that the process has rejected with an Ice user exception (`is_ok` is false).
       if (!outcome || outcome->is_ok) {
         strand.post([write_audit, audit_outcome = outcome.map([](const auto&) {})] { write_audit(audit_outcome); });
       }

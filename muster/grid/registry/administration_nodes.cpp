@@ -261,8 +261,8 @@ void administration::begin_drain(const requester& caller, const std::string& nam
   const auto conclude = [&replica = ports_.service, name, release, answer](const admin_result<void>& outcome) {
     replica.sessions().strand().post([&replica, name, release, outcome] {
       if (outcome) return release(outcome);
-      // Keep the servers reserved until the node's disk works: a drain that timed out because the disk hangs still
-      // takes effect when the disk recovers.
+      // The drain has failed, but if the node's disk hangs, it will still take effect when the disk recovers. So keep
+      // counting the node's servers as about to stop until the disk works.
       const auto has_working_disk = [&replica, name] { return !has_failing_disk(*replica.current(), name); };
       replica.nodes().waiters().add(has_working_disk, instant_never, release);
     });

@@ -46,7 +46,7 @@ class agent_registry {
   /// Sets the handler of the agents' HTTP requests. Call it before the replica starts. `take` must not block.
   void offer_routes(std::function<void(agent_call)> take) { routes_ = std::move(take); }
 
-  /// Notifies the hub that this replica has begun to serve; see `hub::handle_serving`.
+  /// Starts the period in which this replica waits for agents to connect. Call it when the replica begins to serve.
   void handle_serving(bool is_new_grid) {
     hub_.handle_serving(is_new_grid, ports_.strand.now(), old_sessions_end_, roster_.expected());
   }
@@ -68,8 +68,8 @@ class agent_registry {
   void cancel_calls(agents::link_id link, std::uint64_t id);
 
   const ports ports_;
-  /// The time by which the sessions that nodes had opened before this machine booted have timed out. The monotonic
-  /// clock starts at boot, so this is zero plus the session timeout.
+  /// The time by which all nodes have noticed a reboot of this machine, because their old sessions have timed out. It
+  /// equals the session timeout, since the monotonic clock starts at zero at boot.
   const instant old_sessions_end_;
   agents::hub hub_;
   roster_keeper roster_;

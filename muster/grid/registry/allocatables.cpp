@@ -15,7 +15,8 @@ using session::availability;
 
 bool is_disabled(const locator::server_activity* server) { return server != nullptr && !server->is_enabled; }
 
-// A node is `awaited` while this replica expects it to connect and report its servers soon.
+// Returns whether objects on this node can be allocated. `node_awaited` means not yet: this replica expects the node to
+// connect soon.
 availability availability_of(const locator::node_activity* node) {
   if (node == nullptr || node->presence == locator::node_presence::silent) return availability::unreachable;
   return node->presence == locator::node_presence::awaited ? availability::node_awaited : availability::ready;
@@ -31,7 +32,8 @@ availability availability_of(const descriptor::server_entry& server, const locat
 session::offer offer_of(const locator::view& view) {
   std::map<std::string_view, std::vector<session::offered_object>> by_server;
   for (const auto& application : view.state.applications()) {
-    // `owned` holds the entries that are in effect. It omits, for example, an adapter whose id another application has.
+    // Offer only the objects of adapters that are in effect (`owned`). An adapter is not in effect if, for example,
+    // another application already uses its id.
     for (const auto& adapter : application.owned->adapters) {
       for (const auto& object : adapter.allocatables) by_server[adapter.server].push_back({object.id, object.type});
     }

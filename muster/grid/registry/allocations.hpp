@@ -34,8 +34,8 @@ class allocations {
   };
   using allocate_done = std::function<void(const result<bytes>& proxy)>;
   using release_done = std::function<void(const result<void>&)>;
-  /// Notifies a session that its allocations may have changed. The handler keeps a copy of `effects` until its work is
-  /// done, because `await_change` waits until all copies are destroyed.
+  /// A callback that notifies a session that its allocations may have changed. If its work is asynchronous, it must
+  /// hold a copy of the pointer `effects` until that work is done: `await_change` waits until all copies are destroyed.
   using change_handler = std::function<void(const std::shared_ptr<void>& effects)>;
 
   allocations(ports dependencies, std::uint64_t seed)
@@ -59,7 +59,7 @@ class allocations {
   /// Adds a client session. `on_change`, if set, runs whenever the result of `allowed_entries_of` may have changed.
   void handle_created(session::session_id id, std::string user, change_handler on_change);
   void handle_ended(session::session_id id);
-  /// Calls `done` when the cleanup is complete for the allocations that were ended by the catalog change `serial`.
+  /// Calls `done` once all allocations that a catalog change has ended are cleaned up. `serial` identifies that change.
   void await_change(replication::serial serial, std::function<void()> done);
   /// What the session's Glacier2 filters must allow: the objects that it has allocated, and all adapters and objects of
   /// the servers that it holds exclusively.
@@ -90,7 +90,8 @@ class allocations {
   };
 
   struct pending_change {
-    replication::serial after;  ///< the effects belong to the serials in the range (`after`, `up_to`]
+    /// `effects` is the cleanup after the catalog changes whose serials are in the range (`after`, `up_to`].
+    replication::serial after;
     replication::serial up_to;
     std::weak_ptr<pending_effects> effects;
   };

@@ -8,7 +8,7 @@ void application_problems::log_new(const catalog::state& current, event_log& log
   if (last_applications_.is_same_as(current.applications())) return;
   for (const auto& application : current.applications()) {
     const auto* before = last_applications_.find(application.id());
-    // `owned` is the part of the application that is in effect. Its `problems` also report name conflicts.
+    // Log each new problem of the application, including names that conflict with those of another application.
     for (const auto& problem : application.owned->problems) {
       if (before != nullptr && std::ranges::count(before->owned->problems, problem) != 0) continue;
       log.write(event{severity::warning, "application_invalid"}

@@ -28,7 +28,7 @@ struct audit_record {
 
 [[nodiscard]] audit_record audit_record_of(requester caller, const catalog::change& change);
 
-/// Stores records. It is called on the strand, the executor that runs the registry's tasks one at a time.
+/// A callback that stores a batch of audit records. It runs on the replica's strand.
 using audit_sink = std::function<void(std::span<const audit_record>)>;
 
 /// Passes records to the sink in batches, because an extra write for each database commit would slow changes down. The
@@ -43,7 +43,7 @@ class audit_trail {
   /// that case any thread may call it.
   void add(audit_record record, const result<replication::serial>& outcome);
 
-  /// Calls `flush` if `next_deadline` has come.
+  /// Passes the buffered records to the sink if they are due.
   void tick(instant now);
   [[nodiscard]] instant next_deadline() const noexcept { return records_.empty() ? instant_never : next_write_; }
   void flush();

@@ -16,7 +16,7 @@ namespace {
 
 // A snapshot chunk is a version byte, followed by rows up to the end. A row is a table number, a key and a value.
 constexpr std::uint8_t chunk_version = 1;
-// Updates must not grow an application beyond what one message to a slave can carry.
+// The size limit of an application after an update. The whole application must fit into one message to a slave.
 constexpr std::size_t updated_application_bytes_max = std::size_t{32} << 20U;
 
 class row_chunk_source final : public replication::snapshot_source {

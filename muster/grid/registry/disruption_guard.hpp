@@ -22,12 +22,13 @@ class disruption_guard {
 
   disruption_guard(const service& replica, const rollout_keeper& rollouts) : replica_{replica}, rollouts_{rollouts} {}
 
-  /// Returns the outages that `wanted` would cause. Ignores the pending stops of the rollout `asking`, which is the
-  /// caller.
+  /// Returns the service outages that stopping the servers in `wanted` would cause. A rollout passes itself as
+  /// `asking`, so that its own pending stops are not counted.
   [[nodiscard]] std::vector<rollout::outage> outages(const rollout::disruption& wanted,
                                                      const rollout_driver* asking = nullptr) const;
 
-  /// Reserves the servers that an operation will stop. A rollout needs no reservation, because its state shows them.
+  /// Marks the servers in `wanted` as about to stop, so that `outages` takes them into account. A rollout need not call
+  /// this, because `outages` reads its pending stops from its state.
   [[nodiscard]] reservation reserve(rollout::disruption wanted, std::string drained_node = {});
   [[nodiscard]] bool is_draining(const std::string& node) const;
   void release(reservation held) { reserved_.erase(held); }

@@ -29,7 +29,7 @@ void end_recorder::note(const deployment::reported_server& server, bool was_repo
   const auto& [id, ends] = std::tie(server.status.id, server.status.ends);
   if (ends.count == 0 && !servers_.contains(id)) return;
   auto& known = servers_[id];
-  if (ends.count == 0) known.seen.count = 0;  // the node has restarted
+  if (ends.count == 0) known.seen.count = 0;  // a node counts exits from zero again after it restarts
   if (ends.count == 0 || ends == known.seen) return;
   const auto before = std::exchange(known.seen, ends);
   if (!was_reported && ends.last_time_ms < started_ms_) return;

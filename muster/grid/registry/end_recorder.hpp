@@ -15,8 +15,8 @@ namespace muster::registry {
 /// event every ten minutes, which counts the exits since the previous event. Use it only on the strand.
 class end_recorder {
  public:
-  /// Exits before `started_ms`, the start of this process, are ignored: the replica's previous process had to record
-  /// them.
+  /// `started_ms` is the start time of this process. Servers' exits before that time are ignored, because recording
+  /// them was the job of the replica's previous process.
   end_recorder(audit_trail& audit, std::int64_t started_ms) : audit_{audit}, started_ms_{started_ms} {}
 
   void turn(const deployment::reported_server_map& reported, const catalog::state& stored, instant now);
@@ -27,7 +27,7 @@ class end_recorder {
     std::string node{};
     node_protocol::unplanned_ends seen{};
     std::uint32_t unrecorded{0};
-    instant allowed_at{instant::min()};  ///< the earliest time of the server's next event
+    instant allowed_at{instant::min()};  ///< the earliest time at which another exit may be recorded
   };
 
   void note(const deployment::reported_server& server, bool was_reported);

@@ -17,7 +17,9 @@ replication::commit import_commit(replication::durable_meta meta, const transfer
   history.last = history.acknowledged = replication::serial{first.value() + imported.last_row_key};
   meta.last_role = replication::role::master;
   meta.previous_terms.reset();
-  meta.disk = {};  // clearing this makes the master adopt its arbiter again
+  // Forget the disk id under which an arbiter knows this replica. The replica then counts as a master that has run
+  // without an arbiter, and may claim the arbiter's record anew.
+  meta.disk = {};
 
   replication::commit commit;
   commit.operation = replication::commit::kind::replacement_swap;

@@ -66,7 +66,8 @@ result<void> instance_registry::admit(const requester& caller, catalog::service_
   }
   record.caller = public_address_of(caller, ports_.publisher.own_endpoints());
   if (auto valid = check_rules(record); !valid) return valid;
-  // A deployment may claim the name before this change is committed. That is safe: the view then excludes the instance.
+  // Reject a name that a deployed application uses. If a deployment takes the name between this check and the commit,
+  // no harm is done: lookups then leave the registered instance out.
   if (auto is_free = ports_.publisher.current()->services.claims.check(record); !is_free) return is_free;
   for (auto& check : record.checks) {
     if (auto admitted = admit(caller, check.definition); !admitted) return admitted;
@@ -84,8 +85,8 @@ result<void> instance_registry::admit_external(catalog::service_edit& wanted) co
   const auto removed = std::get<catalog::deregister_external>(wanted);
   const auto& stored = state->view.state.services();
   if (stored.external_hosts.get(removed.host) != nullptr) return {};
-  // Consul's clients see the address of an instance in the database as its node name, so compare the host with that
-  // address.
+  // Check whether the request means an instance that was registered directly at the registry. Consul's clients see such
+  // an instance's address as its node name, so compare `removed.host` with the address.
   if (const auto* record = stored.find_instance(removed.instance);
       record != nullptr && record->address() == removed.host) {
     wanted = catalog::deregister_instance{removed.instance};
@@ -105,7 +106,8 @@ result<void> instance_registry::admit(const requester& caller, catalog::check_de
     return fail(errc::unsupported, "this replica cannot run HTTP, TCP or gRPC checks; use a TTL check");
   }
   const auto own = ports_.prober->own_machine();
-  // A host name is not checked here. Its addresses are checked each time the check runs.
+  // Validate the target now only if it is an IP address. A host name's addresses are validated each time the health
+  // check runs.
   const auto address = config::parse_ip_address(target->host);
   const auto state = ports_.publisher.current();
   check.origin = services::origin_of(caller.is_proxied ? "" : caller.host(), *own);

@@ -38,7 +38,8 @@ class instance_registry {
   /// A TTL renewal succeeds even on a replica that accepts no changes.
   void edit(const requester& caller, catalog::service_edit wanted, const edit_done& done);
 
-  /// In each turn, call `tick` before the commit, and `follow_state` after it.
+  /// Handles the monitor's timers. In each turn of the strand, call it before the database commit, and call
+  /// `follow_state` after the commit.
   void tick(instant now);
   void follow_state();
   [[nodiscard]] const services::monitor& monitor() const noexcept { return monitor_; }
@@ -48,8 +49,8 @@ class instance_registry {
   [[nodiscard]] result<void> admit(const requester& caller, catalog::check_definition& check) const;
   [[nodiscard]] result<void> admit_external(catalog::service_edit& wanted) const;
   void propose(const requester& caller, services::proposal proposed, edit_done done);
-  /// Delivers an answer that depends on the published state, once a barrier shows that this state is acknowledged and
-  /// current.
+  /// Passes `answer` to `done` once a replication barrier confirms that the data from which it was computed is
+  /// acknowledged and current. Otherwise `done` gets the barrier's error.
   void answer_after_barrier(result<void> answer, const edit_done& done) const;
   [[nodiscard]] bool is_unsure_about(const catalog::service_edit& edit) const;
   void perform_effects();

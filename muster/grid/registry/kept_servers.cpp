@@ -76,7 +76,8 @@ result<void> check_spares_kept_servers(const published_state& state, const IceGr
   const auto wanted_services = protected_names_in(contents);
   const auto startable_services = protected_names_in(without_unfit_nodes(state, contents));
   auto services = protected_services_of(state, changes.stopped);
-  // As in a rollout, the only server of a service may be restarted in place.
+  // Do not protect a service that the new descriptor drops, or whose only server merely restarts on the same node. A
+  // rollout allows such a restart too.
   std::erase_if(services, [&](const rollout::protected_service& service) {
     return !wanted_services.contains(in_lower_case(service.name)) ||
            (service.instances.size() == 1 && changes.restarted.contains(service.instances.front().server));

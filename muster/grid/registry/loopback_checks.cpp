@@ -91,7 +91,8 @@ void loopback_checks::run_for_master(const std::string& check_id, const node_pro
 }
 
 void loopback_checks::run_here(services::probe wanted, const probe_done& done) {
-  wanted.check.origin.machine = prober_->own_machine()->name;  // the machine may have been renamed
+  // Use the machine's current name, which may have changed since the check was registered.
+  wanted.check.origin.machine = prober_->own_machine()->name;
   prober_->run(wanted, done);
 }
 

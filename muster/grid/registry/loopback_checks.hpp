@@ -18,7 +18,7 @@ class loopback_checks {
  public:
   using probe_done = std::function<void(services::probe_outcome)>;
 
-  /// `runner` may be null.
+  /// `runner` runs the health checks on this machine. It is null if this replica cannot run any.
   loopback_checks(executor& strand, const publisher& published, replica_inspections& inspections, prober* runner);
 
   /// Returns the value of a check's `origin` field that assigns the check to `replica`.

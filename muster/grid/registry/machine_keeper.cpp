@@ -29,7 +29,8 @@ void machine_keeper::note_call(const std::string& name, const trust::peer& origi
   auto record = book_.get(name);
   record.was_server |= origin.certificate.is_server;
   record.newest_certificate_ms = std::max(record.newest_certificate_ms, origin.certificate.made_ms);
-  // The address is known only if the machine has opened the connection, and the connection is still open.
+  // Record a new or changed address of the machine. `origin` has an address only if that machine opened the connection
+  // and it is still open.
   if (const auto current = config::without_port(origin.address); !current.empty() && current != record.*host) {
     const auto former = std::exchange(record.*host, current);
     const requester caller{.address = origin.address};

@@ -9,8 +9,9 @@
 
 namespace muster::registry {
 
-/// Whether the change deploys a server that a replica before 0.3 considers invalid. Without a master, a node would then
-/// stop that server. This expands the descriptor, which may take long.
+/// Whether the change deploys a server that a replica before 0.3 considers invalid. That is dangerous: while no master
+/// is reachable, a node would follow such a replica and stop the server. The check expands the descriptor, which may be
+/// slow.
 [[nodiscard]] bool deploys_what_0_2_refuses(const catalog::change& change, const catalog::state& current);
 
 /// Returns the nodes on which the change deploys a server that uses `feature`. This expands the descriptor, which may

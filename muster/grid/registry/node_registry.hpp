@@ -78,9 +78,9 @@ class node_registry {
   /// `service::propose`.
   void await_applied(replication::serial serial, rollout_done done);
 
-  /// Activates adapters from `candidates`, and waits as `deployment::activations` says. `id` is the adapter or replica
-  /// group that a client wants to locate. The call fails only if this replica is stopping or has too many requests
-  /// (`failure_origin::replica`).
+  /// Activates adapters from `candidates`, and calls `done` when enough of them are active, none is left to try, or one
+  /// starts too slowly. `id` is the adapter or replica group that a client wants to locate. The call fails only if this
+  /// replica is stopping or has too many requests (`failure_origin::replica`).
   void await_active(std::string id, locator::activation_candidates candidates, request_done done);
 
   // `registry::service` calls the following functions on the strand.
@@ -116,13 +116,14 @@ class node_registry {
   node_transport* transport_{nullptr};
 
   std::unique_ptr<deployment::node_tracker> tracker_;
-  std::shared_ptr<const published_state> last_state_;                ///< the state that the tracker knows
+  std::shared_ptr<const published_state> last_state_;                ///< the state last passed to the tracker
   boost::unordered_flat_map<std::uint64_t, request_done> requests_;  ///< the pending callbacks, by ticket
   boost::unordered_flat_map<std::uint64_t, rollout_done> rollouts_;  ///< the pending callbacks, by ticket
   state_waiters waiters_;
   std::uint64_t last_ticket_{0};  ///< a ticket is the id of a request; the tracker's answer carries it
   bool publishes_steps_{false};
-  /// Whether the current term was replicated at the last `turn`; `last_state_` does not show this.
+  /// Whether replication had reached the current term at the last call of `turn`. It is kept to detect a change,
+  /// because `last_state_` does not contain this fact.
   bool was_term_replicated_{false};
 };
 

@@ -40,8 +40,8 @@ class observer_registry {
   /// Removes all observers of a session.
   void remove(session::session_id session);
 
-  /// Takes the catalog as it was after one change of a committed batch. Readers see only the state after the whole
-  /// batch, but observers are told about each change.
+  /// Notifies the observers of one change. `contents` is the catalog just after that change. Unlike other readers,
+  /// observers see each change of a committed batch separately.
   void handle_step(const catalog::state& contents) { feed_.handle_catalog(contents); }
   void handle_published(const published_state& state);
   /// Admits new observers and starts deliveries. Do not call it while a batch of changes is applied but not yet

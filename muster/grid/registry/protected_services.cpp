@@ -18,7 +18,8 @@ const deployment::reported_server* report_of(const published_state& state, const
   return (is_deployed ? state.nodes.servers : state.nodes.leaving_servers).find(id);
 }
 
-/// Combines `judged`, the server's availability in its service or group, with the latest report of its node.
+/// Builds a rollout's view of one server. `judged` is the availability that the server's service or replica group
+/// shows; the node's latest report about the server can override it.
 rollout::instance instance_for(const published_state& state, const std::string& id, const std::string& node,
                                instance_state judged) {
   const auto unavailable = [&](std::string reason) {
@@ -81,7 +82,8 @@ rollout::protected_service to_protected(const published_state& state, const serv
   for (const auto& entry : deployed.instances) {
     const auto& one = entry.value;
     const auto judged = availability_of(one.verdict);
-    // The verdict of a withdrawn or idle instance does not show its host's checks, so look at those separately.
+    // Read the host's own health checks too, because the health status of an instance that is idle or was taken out of
+    // service discovery does not reflect them.
     const auto* host_check = one.host ? catalog::worst_of(one.host->checks) : nullptr;
     auto& added =
         out.instances.emplace_back(one.server.empty() ? rollout::instance{.state = judged, .reason = "fails its check"}

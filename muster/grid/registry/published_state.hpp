@@ -24,11 +24,13 @@ struct database_past {
   /// The number of the last term that began with a forced promotion or on a copy of the database. Such a term may lack
   /// acknowledged changes.
   std::uint64_t last_forced_term{0};
-  bool is_lost{false};           ///< see `replication::durable_meta::lost`
-  bool is_just_restored{false};  ///< see `replica::is_just_restored`
+  bool is_lost{false};  ///< a corrupt database was lost, and no other has been copied yet
+  /// True if this master started on a restored or copied database. It stays true across restarts until the database
+  /// changes.
+  bool is_just_restored{false};
   /// The database was restored, and its replica has since neither become the master nor caught up with one.
   bool awaits_role{false};
-  bool awaits_founding{false};  ///< see `replica::awaits_founding`
+  bool awaits_founding{false};  ///< this replica is empty, and waits for the grid to be bootstrapped
   /// True if nothing has confirmed this replica's data since the process started: it has neither begun a term nor
   /// served together with another replica. With an arbiter, every master begins a term, which clears this flag.
   bool is_unconfirmed{false};
@@ -51,7 +53,8 @@ struct replica_list {
 /// of the role or of the replicas makes a new one. A reader keeps its `shared_ptr` to the state while it reads.
 struct published_state {
   locator::view view;
-  /// `view` plus the `services::kept_programs`; null if there are none.
+  /// `view`, plus the servers that nodes still run although the database lacks their deployment. Null if there are no
+  /// such servers.
   std::shared_ptr<const locator::view> view_with_kept;
   deployment::grid_state nodes;
   std::shared_ptr<const replica_list> replicas;  ///< never null
@@ -64,11 +67,12 @@ struct published_state {
   bool is_serving{false};
   /// This replica is a master and accepts changes.
   bool accepts_changes{false};
-  /// See `replication::replica::is_cut_off`.
+  /// True if the arbiter's record shows a live master that this replica cannot reach.
   bool is_cut_off{false};
-  /// See `replication::replica::is_outdated`.
+  /// True if this replica is stale: it knows that it may be missing changes.
   bool is_outdated{false};
-  /// The client endpoints of `replication::replica::better_replica`; null without one.
+  /// The client endpoints of a more up-to-date replica, which clients should use while this one is stale. Null if none
+  /// is known.
   catalog::encoded_proxy better_replica;
   /// On a slave, the name of the master that it follows. On a master, its own name. Empty if there is no master.
   std::string master_name;
@@ -83,11 +87,11 @@ struct published_state {
   std::string trouble;
   problems::problem_map problems;
   services::view services;
-  /// False during the first seconds after the start, while nodes are still expected to connect. An incomplete answer
-  /// would make a load balancer drop healthy servers.
+  /// Whether the list of services is complete enough to answer lookups. It is false for the first seconds, while nodes
+  /// are still connecting, because an incomplete answer would make a load balancer drop healthy servers.
   bool knows_services{false};
   std::shared_ptr<const services::cluster_state> cluster;  ///< null unless this replica has joined an actor cluster
-  bool is_stalled{false};                                  ///< the strand is stuck; see `publisher::show_stall`
+  bool is_stalled{false};                                  ///< the strand hangs, for example in a disk write
   bool is_moving{false};                                   ///< a migration from IceGrid is in progress
 
   /// Whether this replica is stalled, and another master has taken over.
@@ -101,7 +105,8 @@ struct published_state {
     return accepts_changes && past.is_unconfirmed && members->size() > 1;
   }
 
-  /// The view for clients, which includes the `services::kept_programs`. Administrators see only `view`.
+  /// Returns the view from which clients are answered. Unlike `view`, which administrators see, it includes the servers
+  /// that nodes still run although the database lacks their deployment.
   [[nodiscard]] const locator::view& client_view() const noexcept { return view_with_kept ? *view_with_kept : view; }
 
   /// Whether a change can be made here now, or be passed on to a master that can make it.

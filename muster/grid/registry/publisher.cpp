@@ -52,13 +52,14 @@ publisher::publisher(std::string instance_name, replica_endpoints endpoints, con
 void publisher::start(observer on_published) {
   on_published_ = std::move(on_published);
   const auto& known_replicas = driver_.replica().known_replicas();
-  // The name of the last master is not stored. Assume the default name, which is right unless there was a promotion.
+  // Guess which replica was the last master, because that is not stored. Begin with the replica that has the master's
+  // default name, which is right unless there was a promotion.
   if (std::ranges::find(known_replicas, config::master_replica_name, &replication::replica_info::name) !=
       known_replicas.end()) {
     last_master_name_ = config::master_replica_name;
   }
-  // Look for a better guess than the default name. Only a master lists slaves in its endpoints, and the most recent
-  // entry comes last.
+  // Improve the guess of the last master: take the most recently seen replica that has announced a list of slaves, as
+  // only masters do. The most recent replica comes last.
   for (const auto& known : known_replicas) {
     const bool was_master = !decode_replica_endpoints(known.endpoints).value_or(replica_endpoints{}).slaves.empty();
     if (was_master && driver_.replica().meta().last_role == replication::role::slave) last_master_name_ = known.name;
@@ -107,7 +108,7 @@ void publisher::republish() {
       !last || (last->past.is_unconfirmed && last->term == state->term && replicas_->replicas.size() <= 1);
   state->trouble = replica.trouble();
   state->problems = tracker_.current();
-  // Unlike the problems, the services are updated immediately, so that a caller can read its own registration.
+  // Update the services immediately instead of at the end of the turn, so that a caller can read its own registration.
   if (state->is_serving) update_services(*state);
   state->services = services_.current();
   state->knows_services = knows_services_;
@@ -140,7 +141,7 @@ void publisher::update_members() {
     if (!endpoints || known.name == name_) continue;
     members.push_back({{known.name, endpoints->published.internal}, endpoints->published.client});
   }
-  // Sort by name, because the core reorders its list with each change.
+  // Sort by name to get a stable order, because the replication core reorders its list with each change.
   std::ranges::sort(members, {}, [](const auto& one) { return one.address.name; });
   members_ = std::make_shared<const std::vector<node_protocol::member>>(std::move(members));
 }
@@ -213,7 +214,8 @@ void publisher::confirm_services() {
 void publisher::update_problems() {
   if (is_examined_) return;
   const auto state = current();
-  // Nodes connect only to a replica that serves. Until then, leave out the applications, whose nodes would seem down.
+  // Leave out the applications until this replica serves. No node connects before then, so all their nodes would be
+  // reported as down.
   problems::observed_state observed{state->is_serving ? state->view.state : catalog::state{},
                                     nodes_,
                                     examined_replicas(),
@@ -246,7 +248,8 @@ std::vector<problems::replica_view> publisher::replica_views() const {
         {replica.published.name, active, replica.condition, replica.driven_rollouts, replica.pauses_removal});
   }
   for (auto& view : views) {
-    // Only the master's rollouts count; a former master may still list one that waits for a server.
+    // Ignore the rollouts that replicas other than the master report. A former master may still report a rollout that
+    // is waiting for a server.
     if (view.name != state->master_name) view.driven_rollouts.clear();
   }
   if (state->accepts_changes) add_inactive_replicas(views);
@@ -359,7 +362,7 @@ void publisher::set_replicas(std::shared_ptr<const replication::replica_set> rep
     const auto& info = replica_set_->replicas[index];
     auto endpoints = decode_replica_endpoints(info.endpoints);
     if (!endpoints) {
-      // The "card" in the event's name is `info.endpoints`, the replica's encoded list of endpoints.
+      // Log and skip this replica. ("Card" in the event's name means a replica's encoded endpoints.)
       log_.write(event{severity::warning, "replica_card_unreadable"}
                      .with("replica", info.name)
                      .with("message",

@@ -38,8 +38,8 @@ class publisher {
   }
 
   void republish();
-  /// Call this whenever the replication core has handled input. The core does not report changes of its `trouble` text,
-  /// which tells the operator what is wrong.
+  /// Publishes a new state if the replication core's `trouble` text, which tells the operator what is wrong, has
+  /// changed. The core does not signal such a change, so call this whenever it has handled input.
   void republish_if_trouble_changed();
   /// Publishes a new list of the active replicas.
   void set_replicas(std::shared_ptr<const replication::replica_set> replicas);
@@ -56,8 +56,9 @@ class publisher {
   void set_move_trouble(const std::string& trouble);
   /// Sets `published_state::knows_services` permanently, once this replica no longer waits for any node to connect.
   void confirm_services();
-  /// Publishes the problem that the strand is stuck, until the strand's next turn. Any thread may call it. With a
-  /// `successor`, it also redirects clients to that master. Does nothing unless `seen` is still the current state.
+  /// Publishes a state which shows that the replica's strand hangs; the strand's next turn replaces it. If `successor`
+  /// names a new master, that state also redirects clients to it. Does nothing unless `seen` is still the current
+  /// state. Any thread may call it.
   void show_stall(std::shared_ptr<const published_state> seen, const std::string& successor);
   /// Derives the problems from the published state, and publishes them. Call it only when all parts of that state have
   /// been updated.
@@ -66,7 +67,8 @@ class publisher {
   [[nodiscard]] const replica_endpoints& own_endpoints() const noexcept { return own_endpoints_; }
   /// The active replicas and this one. A master adds the other slaves that it remembers.
   [[nodiscard]] std::vector<problems::replica_view> replica_views() const;
-  /// Returns `replica_views()`. On a slave, it adds the replicas that are missing.
+  /// Returns all known replicas. Unlike `replica_views()`, it includes the missing ones even if this replica is a
+  /// slave.
   [[nodiscard]] std::vector<problems::replica_view> all_replicas() const;
   /// Appends to `views` each replica that this replica remembers and that is not listed yet.
   void add_inactive_replicas(std::vector<problems::replica_view>& views) const;
@@ -74,7 +76,7 @@ class publisher {
   [[nodiscard]] result<void> check_all_run(catalog::release needed) const;
 
  private:
-  /// Returns nothing if this replica has never met a master.
+  /// Returns the endpoints of the last known master, or nothing if this replica has never met a master.
   [[nodiscard]] std::optional<replica_endpoints> endpoints_of_last_master() const;
   /// Returns the input for detecting problems: `replica_views()`, combined with the master's reports about its slaves.
   [[nodiscard]] std::vector<problems::replica_view> examined_replicas() const;
@@ -107,8 +109,8 @@ class publisher {
   std::optional<std::string> move_trouble_;
   application_problems problems_;
   problems::problem_tracker tracker_;
-  bool is_examined_{false};       ///< `tracker_` has seen the current state
-  std::string last_master_name_;  ///< `published_state::last_master_name`
+  bool is_examined_{false};       ///< the problems are up to date with the current state
+  std::string last_master_name_;  ///< the current master, or else the last known one
   std::atomic<std::shared_ptr<const published_state>> current_;
 };
 

@@ -112,7 +112,8 @@ registration_outcome registrar::check_caller(const adapter_registration& registr
   const auto* adapter = state->client_view().state.find_deployed_adapter(registration.adapter_id);
   const auto* server = adapter != nullptr ? state->client_view().state.find_server(adapter->entry.server) : nullptr;
   if (!registration.caller || server == nullptr) return {};
-  // The server's process on its former node may deregister. That is harmless, because `pass_to_node` ignores it.
+  // Allow any caller to deregister while the server is moving to another node, because the call may come from its old
+  // process. That is harmless: `pass_to_node` ignores such a deregistration.
   if (registration.proxy.is_null() && state->nodes.leaving_servers.find(server->id()) != nullptr) return {};
   return may_speak_for(*registration.caller, server->entry, registration.adapter_id, *state, machines_);
 }
@@ -132,7 +133,8 @@ bool registrar::pass_to_node(const adapter_registration& registration, registrat
   if (deployed == nullptr) {
     const auto* kept = state->client_view().state.find_deployed_adapter(registration.adapter_id);
     if (kept == nullptr) return false;
-    // Without a server's id, the node looks for the server that has this adapter.
+    // The node still runs this adapter's server, although the database lacks it. Pass an empty server id, which makes
+    // the node find the server by the adapter's id.
     nodes_.send(kept->entry.node, node_protocol::register_adapter{"", registration.adapter_id, registration.proxy},
                 to_request_done(std::move(done), registration_failure::adapter_unknown));
     return true;
@@ -141,8 +143,8 @@ bool registrar::pass_to_node(const adapter_registration& registration, registrat
   if (auto allowed = may_register_deployed(adapter, registration); !allowed) {
     done(std::move(allowed));
   } else if (registration.proxy.is_null() && state->nodes.leaving_servers.find(adapter.server) != nullptr) {
-    // The server has moved to another node, and its old process unregisters while it stops. That must not remove the
-    // registration of the new process.
+    // Ignore the deregistration. The server has moved to another node, and its old process deregisters as it stops;
+    // that must not remove the new process's registration.
     done({});
   } else {
     nodes_.send(adapter.node, node_protocol::register_adapter{adapter.server, adapter.id, registration.proxy},

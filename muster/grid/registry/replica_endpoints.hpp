@@ -21,36 +21,39 @@ struct replica_endpoints {
   locator::active_replica published;
   std::string host;                             ///< the machine's name, for `IceGrid::RegistryInfo`
   node_protocol::daemon_condition condition{};  ///< the version and warnings; release 0.1.0 does not send them
-  /// The row keys of the applications whose rollouts this replica runs; sent only with `condition`.
+  /// The database row keys of the applications whose rollouts this replica runs. Not sent by release 0.1.0.
   std::vector<std::uint64_t> driven_rollouts{};
-  /// Automatic removal of instances is paused (see `services::monitor`); sent only with `condition`.
+  /// Whether this replica has paused the automatic removal of failing instances. Not sent by release 0.1.0.
   bool pauses_removal{false};
-  std::string url{};  ///< the URL of the replica's HTTP server; sent only with `condition`
+  std::string url{};  ///< the URL of the replica's HTTP server; not sent by release 0.1.0
   /// The user who has begun or resumed each of `driven_rollouts`, in the same order. Release 0.2.0 sends none.
   std::vector<std::string> rollout_users{};
   bool refuses_changes{false};  ///< this master cannot acknowledge changes now; release 0.2.0 does not send it
-  // Releases before 0.4.0 do not send the next three fields.
-  // The slaves that a master remembers or rejects, by name. The value is the reason for the rejection, or empty.
+  // Maps each slave that a master knows to the reason why the master rejects it, or to an empty string. Releases before
+  // 0.4.0 do not send `slaves`, `roster` and `disputes`.
   std::map<std::string, std::string> slaves{};
   agents::roster_summary roster{};
-  std::map<std::string, std::string> disputes{};  ///< see `replica::open_disputes`
-  trust::revocations revoked{};                   ///< the revoked certificates; releases before 0.5.0 do not send them
-  /// The first file of diverged changes that an operator has yet to apply or discard
-  /// (`diverged_tail_files::find_undecided`). Releases before 0.6.0 do not send it.
+  /// The unresolved data conflicts with other replicas. Maps a replica's name to a message for the operator.
+  std::map<std::string, std::string> disputes{};
+  trust::revocations revoked{};  ///< the revoked certificates; releases before 0.5.0 do not send them
+  /// The first file of diverged changes (changes that this replica dropped because its master lacked them) that an
+  /// operator has yet to apply or discard (`diverged_tail_files::find_undecided`). Releases before 0.6.0 do not send
+  /// it.
   std::string undecided_tail{};
   /// The slaves whose storage is full. Such a slave lists itself, and its master passes the names on to the other
   /// replicas. Releases up to 0.7.0 do not send this field.
   std::vector<std::string> full_slaves{};
   /// The ids of all rollouts that the replica drives. They are not encoded, so a replica knows only its own.
   std::vector<std::string> rollout_ids{};
-  /// The `machine::wait_reason` of each waiting rollout, by its id. Releases before 0.8.0 send none.
+  /// What each waiting rollout is waiting for, as a text for the operator, by rollout id. Releases before 0.8.0 send
+  /// none.
   std::map<std::string, std::string> rollout_waits{};
 };
 
 /// Encodes the endpoints. The first byte is the version of the format. A later version may add fields at the end; older
 /// readers ignore them.
 [[nodiscard]] bytes encode(const replica_endpoints& endpoints);
-/// Fails with `corrupt` for bytes that no version of `encode` writes.
+/// Decodes the output of `encode`. Fails with `corrupt` if the input is not valid in any version of the format.
 [[nodiscard]] result<replica_endpoints> decode_replica_endpoints(byte_view input);
 
 }  // namespace muster::registry

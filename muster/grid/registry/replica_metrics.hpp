@@ -11,7 +11,7 @@ namespace muster::registry {
 /// Keeps the metrics of replication and of the catalog up to date. Use it only on the replica's strand.
 class replica_metrics {
  public:
-  /// The values that the replication core does not know.
+  /// The inputs of the metrics that the caller must supply, because the replication core does not have them.
   struct activity {
     bool is_serving{false};
     std::size_t changes_waiting{0};

@@ -113,7 +113,7 @@ replication::ticket replication_driver::add_waiter(waiter caller) {
 }
 
 bool replication_driver::is_no_op(const catalog::change& change) const {
-  // A queued proposal would be applied first, and `change` might then have an effect after all.
+  // Return false if other proposals are queued: they are applied first, and `change` might have an effect after them.
   const bool is_applied_next = replica_->accepts_changes() && !replica_->has_queued_proposals();
   return is_applied_next && catalog::changes_nothing(machine_.published(), change);
 }
@@ -211,8 +211,8 @@ void replication_driver::perform(replication::ready& effects) {
   for (const auto& event : effects.events) report(event);
   answer(std::move(effects.completions));
   if (effects.discovery) peers_.discover(std::move(*effects.discovery));
-  // Calls to the arbiter start on the strand. So if a commit hangs, the master stops renewing its record at the
-  // arbiter, and loses its role.
+  // Start the call to the arbiter from the strand, on purpose: if a commit hangs and blocks the strand, the master
+  // stops renewing its record at the arbiter, and so loses its role.
   if (effects.arbiter_call) {
     arbiter_->call(*std::move(effects.arbiter_call), [this](result<arbiter::record> reply) {
       strand_.post([this, reply = std::move(reply)] { replica_->handle_arbiter_answer(reply, strand_.now()); });

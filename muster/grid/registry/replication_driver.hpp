@@ -30,7 +30,7 @@ class replication_driver {
     diverged_tail_files& tails;  ///< saves the changes that this replica must drop because its master lacks them
     event_log& log;
     replica_metrics& metrics;
-    arbiter::port* arbiter;  ///< null without `options::has_arbiter`
+    arbiter::port* arbiter;  ///< null if no arbiter is configured
   };
 
   struct hooks {
@@ -55,7 +55,8 @@ class replication_driver {
   /// Whether this replica has a database and has completed its start, so that it may answer clients.
   [[nodiscard]] bool is_serving() const;
 
-  /// The first file of diverged changes that an operator has yet to apply or discard; empty if there is none.
+  /// Returns the first file of diverged changes (changes that this replica dropped because its master lacked them) that
+  /// an operator has yet to apply or discard. Empty if there is none.
   [[nodiscard]] const std::string& undecided_tail() const noexcept { return undecided_tail_; }
 
   /// Whether a change is certain to have no effect if it is proposed now.
@@ -63,9 +64,10 @@ class replication_driver {
   /// Proposes a change. `done` gets the change's serial once all active replicas have the change, or an error (see
   /// `service::propose`).
   void propose(const catalog::change& change, change_done done);
-  /// See `service::barrier`.
+  /// Calls `done` once all earlier proposals are decided and this replica has verified that it is still the master, or
+  /// with an error. Success proves that the state read before this call was not stale.
   void barrier(change_done done);
-  /// See `replica::handle_promotion`.
+  /// Makes `successor` the master, and calls `done` once it serves or the promotion has failed.
   void promote(const std::string& successor, bool force, change_done done);
   void bootstrap(bool force, change_done done);
   void rejoin(const std::string& name, change_done done);
@@ -76,7 +78,8 @@ class replication_driver {
   [[nodiscard]] instant next_deadline() const { return std::min(replica_->next_deadline(), tails_due_); }
   /// Performs effects until the core has no more.
   void perform_effects();
-  /// Takes the core's effects, but performs only the answers to callers. Use it after the core has stopped.
+  /// Answers the waiting callers, and discards all other effects of the replication core. Use it after the core has
+  /// stopped.
   void answer_callers();
 
  private:

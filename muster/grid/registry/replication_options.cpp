@@ -10,7 +10,8 @@ replication::options to_replication_options(const config::registry_settings& set
   options.role = settings.is_master() ? replication::role::master : replication::role::slave;
   options.master_name = config::master_replica_name;
   options.keeps_role = !settings.first_role.empty();
-  // The bootstrap command needs the `root-token`, which only a server agent has.
+  // Allow a bootstrap only on a server agent, because the bootstrap command authenticates with the `root-token` file,
+  // which other replicas lack.
   options.can_bootstrap =
       settings.first_role == "slave" && settings.services.accepts_agents && !settings.access.first_token_file.empty();
   options.force = settings.start.force;
@@ -31,7 +32,8 @@ replication::options to_replication_options(const config::registry_settings& set
   options.log_bytes_hard_max = std::max(options.log_bytes_hard_max, options.log_bytes_max);
   options.sessions_max = configured.slaves_max;
   options.takeover_timeout = configured.takeover_timeout;
-  // Keep the delay short, because bootstrap and promotion wait until a search for replicas has ended.
+  // With an arbiter, pause only briefly between searches for replicas, because a bootstrap or a promotion has to wait
+  // until a search has ended.
   if (!settings.arbiter.kind.empty()) options.retry_delay_max = std::chrono::seconds{1};
   const auto& record = settings.arbiter.key;
   options.record_removal = settings.arbiter.kind == "etcd" ? fmt::format(" with `etcdctl del /muster/{}`", record)

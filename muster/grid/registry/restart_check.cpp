@@ -26,7 +26,8 @@ result<void> check_no_restart(const published_state& state, std::string_view app
   std::vector<catalog::row> rows;
   if (auto applied = catalog::apply(after, change, state.serial.value() + 1, rows); !applied) return applied;
 
-  // `owned` holds the application's servers, adapters and replica groups, except those whose names are taken.
+  // Compare only the entries that are in effect (`owned`). They exclude any server, adapter or replica group whose name
+  // was already in use.
   const auto& old_contents = *before.find_application(application)->owned;
   const auto difference = descriptor::difference_of(old_contents, *after.find_application(application)->owned);
   std::vector<std::string> servers_to_stop;

@@ -23,7 +23,8 @@ result<void> check_fit_to_succeed(const published_state& state, const std::strin
                 "'{}' stays a slave, because it could not store changes ({}); repair its disk, or use --force", name,
                 condition.disk_warning);
   }
-  // With an invalid certificate, the successor's open connections still work, but the other slaves could not connect.
+  // Also reject a successor whose certificate is invalid: its open connections still work, but the other slaves could
+  // not connect to it.
   if (!condition.has_invalid_certificate()) return {};
   return fail(errc::conflict, "'{}' stays a slave until you replace its certificate or use --force, because {}", name,
               condition.certificate_warning);
@@ -104,7 +105,8 @@ void role_keeper::promote_here(const std::string& name, bool force, const change
 
 bool role_keeper::would_replace_master(const std::string& successor) const {
   const auto status = ports_.driver.replica().status();
-  // An arbiter lists a replica as in sync only if it has all acknowledged changes, so the nodes need not be asked.
+  // Return false if the arbiter lists this replica as in sync, because that already proves that it has all acknowledged
+  // changes.
   return successor == ports_.publisher.own_endpoints().published.name && ports_.driver.is_serving() &&
          status.role == replication::role::slave && status.master_name.empty() &&
          std::ranges::count(status.in_sync, successor) == 0;
@@ -141,7 +143,8 @@ result<void> role_keeper::check_against_nodes() const {
               servers.empty() ? "" : ", and they deploy or update server " + first_few(servers));
 }
 
-// A node before 0.5.0 does not report missing changes, but it would stop a server that this replica lacks.
+// Rejects the promotion if a node before 0.5.0 runs a server that this replica's database lacks. Such a node cannot
+// report that changes are missing, and would stop the server.
 result<void> role_keeper::check_against_old_nodes() const {
   const auto state = ports_.publisher.current();
   for (const auto& server : state->nodes.leaving_servers) {

@@ -30,18 +30,19 @@ class role_keeper {
         arrival_timeout_{nodes.arrival_timeout},
         old_sessions_end_{instant{} + std::min<duration>(nodes.session_timeout, std::chrono::seconds{30})} {}
 
-  /// See `replica::handle_listening`. Call it when the client endpoints are bound, and before their first request.
+  /// Makes a master search for other masters again, because two that start together can miss each other while their
+  /// client endpoints are closed. Call it when those endpoints are bound, and before their first request.
   void handle_listening();
 
   /// Makes the replica `name` the master; see `replica::handle_promotion`. In addition, it fails:
   /// - if a replica is too old for an online promotion, or too old to take over a running rollout;
   /// - without `force`, if a node has seen changes that this replica lacks.
   void promote(const std::string& name, bool force, change_done answer);
-  /// See `replica::handle_bootstrap`.
+  /// Makes this empty replica the master of a new grid. `replica::handle_bootstrap` lists the errors.
   void bootstrap(bool force, change_done answer);
-  /// See `replica::handle_rejoin`.
+  /// Makes the replica `name` back up its data and replace it with a copy of the master's.
   void rejoin(const std::string& name, change_done answer);
-  /// See `replica::handle_takeover_pause`.
+  /// Pauses or resumes automatic failover. Answers once the arbiter has recorded that.
   void pause_takeover(bool pauses, change_done answer);
   /// On a master, switches over to a slave that automatic failover could choose. Succeeds if there is no such slave.
   void hand_over(int attempts, done answer);
@@ -72,8 +73,8 @@ class role_keeper {
 
   const ports ports_;
   const duration arrival_timeout_;
-  /// Until this time, a node may not have noticed that this machine lost power and rebooted, so it may not reconnect
-  /// yet. The monotonic clock starts at boot.
+  /// The time by which all nodes have noticed a power loss and reboot of this machine, because their old sessions have
+  /// timed out. Before then, a node may not have tried to reconnect. (The monotonic clock starts at boot.)
   const instant old_sessions_end_;
   decltype(deployment::grid_state::missing_changes) heard_from_nodes_;
   instant nodes_arrive_at_{instant_never};

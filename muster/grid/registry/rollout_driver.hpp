@@ -23,11 +23,12 @@ class rollout_driver : public std::enable_shared_from_this<rollout_driver> {
   /// Adds an operator's request to this rollout. `answer` is called when the rollout has ended, or when this master has
   /// stopped running it.
   void join(const requester& caller, rollout::goal wanted, const done& answer);
-  /// Carries out the core's next effect. Abandons the rollout if its master or its application has been replaced.
+  /// Carries out the next action that the rollout's state machine requests. Abandons the rollout if the master has
+  /// changed, or if another change has replaced the application.
   void advance();
 
   [[nodiscard]] const rollout::record& record() const noexcept { return core_.progress(); }
-  /// The row key of the application; 0 for a restart.
+  /// The database row key of the application that is being updated; 0 for a rolling restart.
   [[nodiscard]] std::uint64_t row_key() const noexcept { return row_key_; }
 
  private:
@@ -45,8 +46,8 @@ class rollout_driver : public std::enable_shared_from_this<rollout_driver> {
   service& replica_{owner_.ports_.service};
   executor& strand_{replica_.sessions().strand()};
   const replication::term term_{replica_.current()->term};
-  /// The operator in whose name the steps run; unlike the record's user, it changes when another operator undoes the
-  /// rollout.
+  /// The operator on whose behalf the steps run. If another operator undoes the rollout, this changes, but the user in
+  /// the stored rollout record does not.
   requester caller_;
   const catalog::rollout update_;
   const rollout_view view_;

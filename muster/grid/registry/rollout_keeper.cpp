@@ -82,7 +82,8 @@ void rollout_keeper::update(const requester& caller, const shared_descriptor& ta
     const auto& name = target->name;
     const auto* application = state->view.state.find_application(name);
     const auto driver = driver_for(name);
-    // Wait and retry, because the caller may already have seen the previous rollout as finished.
+    // If the previous rollout is just ending, wait for it and retry instead of rejecting the update. The caller may
+    // already have seen that rollout as finished.
     if (driver && driver->core().is_ending()) {
       const auto retry = [=, this](const auto&) { update(caller, target, policy, answer); };
       return driver->join(caller, rollout::goal::complete, retry);
@@ -95,7 +96,8 @@ void rollout_keeper::update(const requester& caller, const shared_descriptor& ta
     }
     auto planned =
         policy.check_tag(name, application).and_then([&] { return plan_update(owner_, replica_, target, policy); });
-    // An update without steps still checks that the servers are healthy. If it removes servers, it skips down nodes.
+    // An update that restarts no server still waits until the servers are healthy. If it removes servers, that wait
+    // skips the nodes that are down.
     update_policy only_waits{.waits = planned && planned->steps.empty()};
     only_waits.allows_down_nodes = only_waits.waits && (rollout::skips_down_nodes(*planned) ||
                                                         !rollout_view{owner_, target.get()}.changes().removed.empty());
@@ -306,7 +308,7 @@ void rollout_keeper::announce() {
     users.push_back(driver->record().user);
   }
   replica_.set_driven_rollouts(std::move(keys), std::move(users), std::move(ids), std::move(waits));
-  replica_.sessions().strand().post([] {});  // the next turn sends the announcement
+  replica_.sessions().strand().post([] {});  // trigger a turn, which sends the list to the other replicas
 }
 
 bool rollout_keeper::is_busy(const rollout_driver* asking, const std::string& application) const {

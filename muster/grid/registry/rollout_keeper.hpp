@@ -35,7 +35,8 @@ class rollout_keeper {
                const done& answer);
   /// Resumes or undoes an interrupted rollout, or joins one that is running.
   void resume(const requester& caller, const std::string& name, rollout::goal wanted, const done& answer);
-  /// From now on, this replica continues the running rollouts whenever it becomes the master.
+  /// Enables the takeover of rollouts: whenever this replica becomes the master, it continues those that a former
+  /// master left running.
   void take_over();
   /// Leaves the running rollouts to the next master. Call it before this process stops any server, because a stopped
   /// server would make its rollout fail.
@@ -47,7 +48,7 @@ class rollout_keeper {
   // restart blocks the application while it replaces one of these servers, and an update blocks it from start to end.
   [[nodiscard]] bool is_busy(const rollout_driver* asking, const std::string& application) const;
   [[nodiscard]] std::vector<rollout::disruption> disruptions_except(const rollout_driver* asking) const;
-  /// See `machine::server_bound_for`.
+  /// Returns the servers that running rollouts are replacing right now and will start on `node`.
   [[nodiscard]] std::set<std::string> servers_bound_for(const std::string& node) const;
 
  private:
@@ -57,16 +58,19 @@ class rollout_keeper {
   /// Runs `work` on the strand. If this replica accepts no changes, calls `answer` with an error instead.
   void post_change(const done& answer, std::function<void()> work);
   void begin(const requester& caller, result<rollout::record> planned, catalog::rollout update, const done& answer);
-  /// Handles a `resume` or an `undo` that finds no unfinished rollout, for example because a new master has already
-  /// finished it.
+  /// Handles a `resume` or an `undo` when the application has no unfinished rollout. If a new master has taken over and
+  /// ended the last rollout, answers with its outcome, or reverts the completed update for an `undo`. Otherwise fails
+  /// with `not_found`.
   void resume_ended(const requester& caller, const std::string& name, rollout::goal wanted, const done& answer);
-  /// Marks the record as running, and sets its user and term. It gets an id only if all replicas can store records.
+  /// Marks a rollout's record as running, and sets its user and term. The record gets an id only if all replicas are
+  /// new enough to store rollout records.
   void sign(rollout::record& record, const requester& caller) const;
   /// Delivers a refusal that depends on the published state, once `service::barrier` shows that this state is current.
   void refuse_after_barrier(error cause, const done& answer);
 
   void keep_watching();
-  /// Creates drivers for the running rollouts that have none. Returns whether the log has a running rollout.
+  /// Takes over each rollout that the database lists as running but that has no `rollout_driver` here. Returns whether
+  /// the database lists any running rollout.
   bool adopt_running(const published_state& state);
   void close();
 
@@ -75,13 +79,15 @@ class rollout_keeper {
   bool remove(const rollout_driver& ended);
   void announce();
   [[nodiscard]] bool drives(const std::string& id) const;
-  /// The driver of the application's update, or else of a restart of its servers. Null if there is neither.
+  /// Returns the driver of the application's rolling update, or else of a rolling restart of its servers. Null if
+  /// neither is running.
   [[nodiscard]] shared_driver driver_for(const std::string& application) const;
 
   administration& owner_;
   service& replica_;
   std::vector<shared_driver> drivers_;
-  /// The earliest time to adopt rollouts again; this limits the retries of a master whose changes fail.
+  /// The earliest time of the next attempt to take over running rollouts. It keeps a master that cannot store changes
+  /// from retrying in a tight loop.
   instant next_takeover_{instant::min()};
   bool is_closed_{false};
 };

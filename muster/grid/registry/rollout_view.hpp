@@ -9,10 +9,12 @@
 
 namespace muster::registry {
 
-/// The `rollout::grid_view` of a replica: its current state, plus the servers of the rollout's target descriptor.
+/// Shows a rollout the state of the grid: the replica's current state, plus the servers of the descriptor that is being
+/// deployed.
 class rollout_view final : public rollout::grid_view {
  public:
-  /// `target` is null for a restart, and `driver` is null while the rollout is only planned.
+  /// `target` is the descriptor to deploy, or null for a rolling restart. `driver` runs the rollout, and is null during
+  /// planning.
   rollout_view(const administration& owner, const IceGrid::ApplicationDescriptor* target,
                const rollout_driver* driver = nullptr);
 
@@ -35,7 +37,8 @@ class rollout_view final : public rollout::grid_view {
   const rollout_driver* const driver_;
   std::map<std::string, descriptor::server_entry> previous_;
   std::map<std::string, descriptor::server_entry> target_;
-  /// For each direction, the services and groups that exist when the update has ended; see `protected_names_in`.
+  /// The names of the services and replica groups that exist once the update has completed (`forward`) or was rolled
+  /// back (`back`). Only their outages can block the rollout.
   std::map<rollout::direction, std::set<std::string>> kept_services_;
 };
 

@@ -41,7 +41,7 @@ class roster_keeper {
   event_log& log_;
   agents::roster roster_;
   agents::roster_summary summary_;
-  std::shared_ptr<const replica_list> replicas_;  ///< the last list whose summaries were passed to `roster_`
+  std::shared_ptr<const replica_list> replicas_;  ///< the replicas' reports that were last merged into `roster_`
   bool has_waited_{false};
   std::uint64_t summarised_version_{0};
   std::uint64_t saved_version_{roster_.version()};

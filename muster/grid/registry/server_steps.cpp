@@ -165,8 +165,8 @@ void reinstate(service& replica, const std::string& server, duration delay, cons
       is_withdrawn&& delay > duration{} ? if_still_withdrawn() : then();
     });
   };
-  // `prove` returns the server to service discovery only after the withdrawal's delay has passed. A node before 0.7.0
-  // cannot shorten that delay, so keep retrying.
+  // Retry every second while the server is still out of service discovery. A node before 0.7.0 cannot end a withdrawal
+  // early, so there the server returns only after the original delay.
   const auto retry_later = [=, &replica] {
     constexpr duration pause = std::chrono::seconds{1};
     withdraw(replica, server, pause, [=, &replica] { reinstate(replica, server, delay - pause, then); });
@@ -209,7 +209,8 @@ void observe(service& replica, const std::string& server, duration stable_time, 
   const auto conclude = [=, &replica, &strand](const result<void>& waited) {
     const auto failure = find_failure();
     if (!failure.empty()) return fail_with_last_lines(replica, server, failure, answer);
-    // A check counts as failed only after several failed runs. Call `prove` again, which waits for a passing run.
+    // Finally wait for one more passing health check (`prove`). The server may have just begun to fail, which its node
+    // reports only after several failed checks.
     const auto state = replica.current();
     const auto* latest = state->nodes.servers.find(server);
     if (waited && latest != nullptr && pid != 0 && latest->status.pid == pid) {
@@ -233,7 +234,8 @@ void fail_with_last_lines(service& replica, const std::string& server, const std
   const auto conclude = [=, &replica](const deployment::request_outcome& read) {
     const auto* chunk = read ? std::get_if<node_protocol::file_chunk>(&*read) : nullptr;
     std::string lines = chunk != nullptr ? chunk->text : "";
-    // After a crash, the output may already be that of the next process. Prefer the lines in the node's failure report.
+    // Prefer the output in the node's failure report, because after a crash the lines just read may come from the
+    // restarted process.
     const auto latest = replica.current();
     if (const auto* now = latest->nodes.servers.find(server); now != nullptr) {
       const auto& failure = now->status.condition.last_failure;

@@ -11,8 +11,8 @@
 /// functions. Their callbacks run in a separate task on the replica's strand.
 namespace muster::registry {
 
-/// Whether the server is running or has a problem. A failing server is included so that the next update has to verify
-/// that it works again.
+/// Whether the server is running or has a problem. Both cases count alike, so that the next update has to verify that a
+/// failing server works again.
 [[nodiscard]] bool runs_or_fails(const published_state& state, const std::string& server);
 /// Whether the server is active on a node that is up, and passes its check.
 [[nodiscard]] bool serves(const published_state& state, const std::string& server);
@@ -20,7 +20,8 @@ namespace muster::registry {
 [[nodiscard]] bool is_member(const published_state& state, const std::string& server);
 /// Returns the server's `Muster.Service.Name`, which is empty unless the server is an instance of a deployed service.
 [[nodiscard]] std::string_view service_name_of(const descriptor::server_entry& server);
-/// Whether a deployed server must be active after an update. With `is_wanted`, this includes on-demand servers.
+/// Whether a deployed server must be active after an update. An on-demand server that was not running counts only if
+/// `is_wanted` is true.
 [[nodiscard]] bool should_run(const published_state& state, const std::string& server, bool was_running,
                               bool is_wanted);
 /// Whether the node has no session or has fallen silent, and is not expected back within seconds.
@@ -32,8 +33,8 @@ namespace muster::registry {
 /// Runs the preflight check (`node_protocol::check_start`) for `next`, the server's future entry. Skips the check if
 /// the server does not serve now, or if its node is too old. An error names the server, and has the node's error code.
 void check_next_start(service& replica, const descriptor::server_entry& next, const admin_answer<void>& answer);
-/// Takes the server out of service discovery; see `node_protocol::withdraw_server`. Does nothing if `is_member` is
-/// false, or if the node is down or too old.
+/// Asks the server's node to take it out of service discovery. Does nothing if the server belongs to no service or
+/// replica group, or if the node is down or too old.
 void withdraw(service& replica, const std::string& server, duration delay, const std::function<void()>& then);
 /// Returns a withdrawn server to service discovery, if it is still healthy. `delay` is the value that was passed to
 /// `withdraw`.

@@ -157,7 +157,7 @@ result<void> service::load(const replication::options& options) {
 
 void service::start() {
   strand_.at_turn_end([this] { turn(); });
-  strand_.post([] {});  // causes the first turn
+  strand_.post([] {});  // an empty task makes the strand call `turn` for the first time
 }
 
 void service::stop(std::function<void()> done) {
@@ -198,8 +198,8 @@ void service::turn() {
     publisher_.republish();
     agents_.handle_serving(/*is_new_grid=*/current()->accepts_changes && stage_ == stage::starting_empty);
   }
-  // `nodes_.turn` records which nodes are expected to connect soon. A request for such a node waits instead of failing.
-  // That must hold for the first client too, so this call comes before `on_serving`.
+  // Call `nodes_.turn` before `on_serving` admits clients. It records which nodes are expected to connect soon, so that
+  // even the first request for such a node waits instead of failing.
   nodes_.turn(current(), driver_.replica().history());
   roles_.turn(now);
   allocations_->turn();
@@ -238,7 +238,7 @@ void service::follow_role(instant now) {
     auto endpoints = publisher_.own_endpoints();
     endpoints.refuses_changes = refuses_changes;
     announce(endpoints);
-    strand_.post([] {});  // the next turn sends the announcement
+    strand_.post([] {});  // trigger another turn, which sends the announcement
   }
 }
 
@@ -251,7 +251,7 @@ void service::follow_services() {
     auto endpoints = publisher_.own_endpoints();
     endpoints.pauses_removal = !endpoints.pauses_removal;
     announce(endpoints);
-    strand_.post([] {});  // the next turn sends the announcement
+    strand_.post([] {});  // trigger another turn, which sends the announcement
   }
   const auto state = current();
   const auto index = state->knows_services ? state->services.index : 0;
@@ -289,13 +289,14 @@ void service::announce_members(instant now) {
   endpoints.revoked = trust_.revoked();
   endpoints.undecided_tail = driver_.undecided_tail();
   announce(endpoints);
-  strand_.post([] {});  // the next turn sends the announcement
+  strand_.post([] {});  // trigger another turn, which sends the announcement
 }
 
 void service::serve_observers() {
   using observation::topic;
   observers_.turn();
-  // A *step* is the state after a single change within a batch. Only observers need the steps.
+  // Keep the state after each single change (a *step*) only while an observer is subscribed, because nothing else needs
+  // it.
   const auto& feed = observers_.feed();
   driver_.machine().set_keeps_steps(feed.is_observed(topic::applications) || feed.is_observed(topic::adapters) ||
                                     feed.is_observed(topic::objects));

@@ -77,12 +77,13 @@ class service {
     metrics::registry_metrics& metrics;
     registry::listener& listener;
     audit_sink audit{};  ///< empty: no audit trail
-    /// For the timestamps of problems and health changes.
+    /// Returns the wall-clock time, which is used for the timestamps of problems and health changes.
     std::function<std::int64_t()> wall_clock_ms{[] { return 0; }};
     registry::prober* prober{nullptr};
     /// Called on the strand when `published_state::services` has changed, or first becomes available.
     std::function<void()> on_services_changed{[] {}};
-    arbiter::port* arbiter{nullptr};  ///< destroy it after the strand has stopped, and before the service
+    /// Null if no arbiter is configured. Destroy the arbiter after the strand has stopped, and before the service.
+    arbiter::port* arbiter{nullptr};
     kept_file roster{};
     trust_ports trust{};
     /// Called on the strand when the replica has switched to another database, with the old id and the new id.
@@ -140,14 +141,15 @@ class service {
   /// Replaces this replica's own endpoints and announces them to the other replicas. The process calls this, for
   /// example, after it has opened the client endpoints.
   void set_endpoints(replica_endpoints endpoints);
-  /// Sets and announces this replica's condition, which `set_endpoints` does not change.
+  /// Sets this replica's version and its disk and certificate warnings, and announces them to the other replicas.
+  /// `set_endpoints` leaves them unchanged.
   void set_condition(node_protocol::daemon_condition condition);
   /// Sets and announces the URL of this replica's HTTP server.
   void set_url(std::string url);
   /// Announces the rollouts that this master drives, and the user who has begun each. Call it on the strand.
   void set_driven_rollouts(std::vector<std::uint64_t> row_keys, std::vector<std::string> users,
                            std::vector<std::string> ids, std::map<std::string, std::string> waits);
-  /// See `publisher::check_all_run`. Call it on the strand.
+  /// Fails with `incompatible` unless all other replicas run at least the release `needed`. Call it on the strand.
   [[nodiscard]] result<void> check_all_run(catalog::release needed) const { return publisher_.check_all_run(needed); }
   /// Reports a problem of the migration from IceGrid. An empty text clears it.
   void set_move_trouble(std::string trouble);
@@ -160,7 +162,8 @@ class service {
   /// Passes the list of all replicas (`publisher::all_replicas`) and the replication status, taken at the same moment,
   /// to `done`. A stalled replica lists only itself.
   void list_replicas(std::function<void(const std::vector<problems::replica_view>&, const replication::status&)> done);
-  /// See `publisher::show_stall`.
+  /// Publishes that the strand hangs, and redirects clients to the new master `successor`, if any. Does nothing unless
+  /// `seen` is still the current state.
   void show_stall(std::shared_ptr<const published_state> seen, const std::string& successor) {
     publisher_.show_stall(std::move(seen), successor);
   }
@@ -175,7 +178,8 @@ class service {
   void handle_peer_gone(replication::peer_id peer);
   /// Ends a search for other replicas (`transport::discover`): each one has answered or is unreachable.
   void handle_discovery_complete(std::uint64_t round);
-  /// These two functions forward to the functions of the same names in `replication::replica`.
+  /// These two functions report on a search for other replicas: the addresses to which the locators resolved, and the
+  /// outcome of contacting one peer.
   void handle_locators(std::vector<std::string> addresses, std::uint64_t round);
   void handle_contact(replication::contact outcome, std::uint64_t round);
   /// Forgets a known replica, because a replica of another database has answered at its address.
@@ -231,7 +235,7 @@ class service {
   registrar registrar_;
   role_keeper roles_;
   bool accepts_deployments_;
-  std::uint64_t announced_index_{0};  ///< the index of the services at the last `on_services_changed_`
+  std::uint64_t announced_index_{0};  ///< the service view's version at the last `on_services_changed_`
 
   uuid served_database_;
   stage stage_{stage::starting_empty};

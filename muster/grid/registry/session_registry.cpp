@@ -40,8 +40,8 @@ void session_registry::keep_alive(session::session_id id, done answer) {
   auto shared_answer = std::make_shared<done>(std::move(answer));
   auto posted = strand_.try_post([this, id, shared_answer] {
     const auto now = strand_.now();
-    // The table refuses a keep-alive once the session's time has run out. But a session with an `on_timeout` callback
-    // must survive that. `tick` restarts the timeout of such sessions, so call it first.
+    // Call `tick` first, which restarts the expired timeouts of sessions that have an `on_timeout` callback. Such
+    // sessions must outlive a timeout, but the table would reject their late keep-alive.
     tick(now);
     (*shared_answer)(table_.keep_alive(id, now));
   });
@@ -55,7 +55,8 @@ void session_registry::renew(std::vector<session::session_id> ids) {
 }
 
 void session_registry::destroy(session::session_id id, done answer) {
-  // Unlike `try_post`, `post` ignores the queue limit. An overloaded replica should still end sessions, to free memory.
+  // Use `post`, which ignores the queue limit, instead of `try_post`: even an overloaded replica should end sessions,
+  // because that frees memory.
   auto shared_answer = std::make_shared<done>(std::move(answer));
   const bool posted = strand_.post([this, id, shared_answer] {
     auto info = table_.destroy(id);

@@ -58,7 +58,7 @@ class session_registry {
 
   [[nodiscard]] executor& strand() const noexcept { return strand_; }
 
-  // `registry::service` calls these on the strand.
+  // Handles the sessions' timeouts. `registry::service` calls this and the following functions on the strand.
   void tick(instant now);
   [[nodiscard]] instant next_deadline() const noexcept { return table_.next_deadline(); }
   [[nodiscard]] bool is_open(session::session_id id) const noexcept { return table_.find(id) != nullptr; }

@@ -50,7 +50,7 @@ class diverged_tail_files {
   /// Returns the paths of the saved tails that an operator still has to apply or discard (see
   /// `save_tail::needs_decision`).
   [[nodiscard]] virtual result<std::vector<std::string>> find_undecided() = 0;
-  /// Saves all data before a replica rejoins, and returns the directory.
+  /// Backs up this replica's database before a rejoin replaces it with the master's. Returns the backup's directory.
   [[nodiscard]] virtual result<std::string> save_database(const backup& data) = 0;
   /// Records on disk whether the replica is stale, because `muster db backup` sees only the files.
   virtual void mark_outdated(bool /*is_outdated*/) {}

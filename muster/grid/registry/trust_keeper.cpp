@@ -92,7 +92,7 @@ void trust_keeper::add(const trust::revocations& offered) {
   }
   save();
   ports_.nodes.set_revocations(revoked_);
-  ports_.strand.post([] {});  // the next turn sends the revocations
+  ports_.strand.post([] {});  // trigger another turn, which sends the revocations
 }
 
 void trust_keeper::save() {
@@ -109,8 +109,9 @@ void trust_keeper::turn(instant now) {
   const auto state = ports_.publisher.current();
   if (std::exchange(replicas_, state->replicas) != state->replicas) {
     for (const auto& replica : replicas_->replicas) {
-      // The master may have relayed this replica's entry, so its certificate is unknown. If the replica's name is
-      // revoked, accept its revocations only after it has presented a new certificate to this replica.
+      // Merge the other replica's revocations. They may have been relayed by the master, without the sender's
+      // certificate, so judge the sender by the newest certificate that it has presented here. Thus a revoked replica
+      // is ignored until it presents a new one.
       const auto& name = replica.published.name;
       take({name, /*is_server=*/true, machines().get(name).newest_certificate_ms}, replica.revoked);
     }

@@ -27,7 +27,7 @@ struct trust_ports {
   std::function<bool()> is_refused{[] { return false; }};
 };
 
-/// Manages a replica's certificate revocations. It accepts them from an operator and from server machines that are not
+/// Manages a replica's certificate revocations. It accepts them from an operator and from server agents that are not
 /// revoked. It enforces and stores them, and only then passes them to the other replicas and its nodes. Use it only on
 /// the replica's strand, except that any thread may call `revoke` and `handle_replica`.
 class trust_keeper {
@@ -61,7 +61,7 @@ class trust_keeper {
   /// Answers the waiting callers, and saves what is not saved yet.
   void close();
 
-  /// See `trust_ports::is_refused`.
+  /// Whether the other replicas reject this replica's own certificate as revoked.
   [[nodiscard]] bool is_refused() const { return is_refused_(); }
   [[nodiscard]] const trust::revocations& revoked() const noexcept { return revoked_; }
   [[nodiscard]] const trust::machine_book& machines() const noexcept { return machines_.book(); }
@@ -87,7 +87,7 @@ class trust_keeper {
   const std::function<bool()> is_refused_;
   machine_keeper machines_;
   trust::revocations revoked_;
-  std::shared_ptr<const replica_list> replicas_;  ///< the last list whose revocations were merged
+  std::shared_ptr<const replica_list> replicas_;  ///< the replicas' reports whose revocations were last merged
   std::optional<error> save_failure_;
   instant next_save_at_{instant_never};
   std::vector<waiting_caller> callers_;

@@ -10,12 +10,12 @@ namespace muster::registry {
 std::optional<catalog::update_strategy> update_policy::strategy_to_store(
     const catalog::application* stored, const IceGrid::ApplicationDescriptor& target) const {
   auto wanted = strategy;
-  // Derive the strategy from a rolling update's options, except for the applications of `muster run`. That command
-  // passes its strategy explicitly, because it also uses a rollout merely to scale.
+  // If no strategy is given, derive one from the rolling update's options. Do not do so for an application of `muster
+  // run`: that command also uses rollouts merely to scale, and passes its strategy explicitly.
   if (!wanted && rolling_delay && rollout_kind == catalog::rollout_kind::update && !descriptor::has_copies(target)) {
     wanted = {.delay = *rolling_delay, .stable_time = stable_time};
   }
-  // Do not store a strategy that is implied anyway, so that release 0.6.0 can still read the application.
+  // Do not store a strategy that equals the default, so that release 0.6.0 can still read the application.
   return wanted && catalog::is_implied(*wanted, stored, target) ? std::nullopt : wanted;
 }
 

@@ -35,18 +35,20 @@ struct update_policy {
   /// With `waits`: the servers of a node that is down are skipped. A rollout may then also restart the last available
   /// instance of a service.
   bool allows_down_nodes{false};
-  /// If set, the change fails unless the application's version tag (`tag_of`) still has this value. Requires
-  /// `is_reviewed`.
+  /// If set, the change fails unless the application's version tag (`tag_of`) still has this value. It may be set only
+  /// together with `is_reviewed`.
   std::optional<std::string> expected_tag{};
   /// The nodes keep the data of the servers that the change removes.
   bool keeps_data{false};
   catalog::rollout_kind rollout_kind{};
-  /// Lets the caller find its rollout after a failover. If it is empty, the master chooses an id.
+  /// The id of the new rollout, by which the caller can find it again after a failover. If it is empty, the master
+  /// chooses an id.
   std::string rollout_id{};
   /// If set, it becomes the application's strategy when the change succeeds.
   std::optional<catalog::update_strategy> strategy{};
 
-  /// The strategy that a deployment of `target` records, if any. `stored` is null for a new application.
+  /// Returns the update strategy to store with the application when `target` is deployed, if any. `stored` is the
+  /// current application, or null for a new one.
   [[nodiscard]] std::optional<catalog::update_strategy> strategy_to_store(
       const catalog::application* stored, const IceGrid::ApplicationDescriptor& target) const;
   /// Fails with `conflict` if `expected_tag` is set and differs from the application's tag. `stored` is null if the

@@ -18,8 +18,8 @@ struct machine {
   [[nodiscard]] bool has(const config::ip_address& address) const;
 };
 
-/// Returns the origin of a check that was registered from the IP address `caller`. `caller` is empty if the address is
-/// unknown.
+/// Describes where a health check was registered from: the caller's IP address, plus this machine's name if the caller
+/// is local. `caller` is empty if the address is unknown.
 [[nodiscard]] catalog::check_origin origin_of(std::string_view caller, const machine& own);
 
 /// Checks that a replica may connect to `target` for a check. Fails with `permission_denied` and the reason.
@@ -29,10 +29,12 @@ struct machine {
 /// The targets that an agent's health checks must not connect to.
 struct forbidden_targets {
   std::vector<std::string> arbiter_urls{};
-  std::vector<std::uint16_t> own_ports{};  ///< the agent's HTTP ports, where a check would have a local caller's rights
+  /// The agent's own HTTP ports. A health check that called them would get the rights of a local caller.
+  std::vector<std::uint16_t> own_ports{};
 };
 
-/// Like `may_call`, but for an agent. `origin.machine` is set if the check was registered on the agent's machine.
+/// Checks that an agent may connect to `target` and `port` for a health check. `origin.machine` is set if that health
+/// check was registered from the agent's own machine.
 [[nodiscard]] result<void> agent_may_call(const config::ip_address& target, std::uint16_t port,
                                           const catalog::check_origin& origin, const machine& own,
                                           const config::service_settings& settings, const forbidden_targets& forbidden);

@@ -7,8 +7,9 @@
 
 namespace muster::services {
 
-/// The ids and names that are reserved for deployed instances. Registrations, dynamic adapters and actors' offers may
-/// not use them. Both maps count the instances that hold a key. Copies are cheap.
+/// The instance ids and service names that are reserved for deployed servers. Instances that register themselves,
+/// including dynamic adapters and actors, may not use them. Each map's value is the number of deployed instances that
+/// use the key. Copies are cheap.
 struct claims {
   /// The reserved instance ids. Each key combines an id and an address, because Consul's clients see an address as a
   /// node, and an id is unique only within a node.

@@ -14,7 +14,8 @@ struct cluster_member {
   std::string name;
   std::string address;
   std::vector<std::string> roles;
-  std::string_view state;  ///< a literal: up or unreachable; for this replica also joining or left
+  /// "up" or "unreachable"; for this replica's own entry also "joining" or "left". Points to a string literal.
+  std::string_view state;
 };
 
 struct cluster_key {

@@ -19,7 +19,8 @@ namespace {
 using discovery::agent_state;
 
 constexpr std::size_t part_bytes = std::size_t{64} << 10U;
-/// A new gateway sends no listing until the programs have had time to repeat their offers.
+/// How long a newly started gateway waits before it sends instance lists. The programs need this time to register their
+/// instances with it again.
 constexpr duration warm_up = std::chrono::milliseconds{500};
 
 struct new_view {
@@ -231,7 +232,7 @@ class gateway_actor final : public actor<gateway_message> {
   bool is_warm_{false};
   std::map<actor_address, program> programs_;
   services::cluster_state state_;
-  std::vector<discovery::listing_part> parts_;  ///< caches the last listing, which often goes to many programs
+  std::vector<discovery::listing_part> parts_;  ///< the last instance list, cached because many programs may need it
 };
 
 }  // namespace

@@ -8,7 +8,8 @@
 
 namespace muster::services {
 
-/// The `verdict::reason` of an idle instance whose server starts only when a client requests it.
+/// The `verdict::reason` of an idle instance whose server starts only when a client requests it. Do not reword it:
+/// replicas send this text to agents, which may run another release and match it exactly (in `is_starting`).
 inline constexpr std::string_view on_demand_reason = "its server starts on demand";
 
 /// Whether the instance is idle only until its server has finished a start or a restart.

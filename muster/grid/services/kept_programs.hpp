@@ -17,16 +17,18 @@ namespace muster::services {
 /// and owned by one strand.
 class kept_programs {
  public:
-  /// Limits the number of kept servers, because each change of the database or of a server processes all of them.
+  /// Limits how many servers without a deployment in the database are shown to clients, because each change of the
+  /// database or of a server processes all of them.
   static constexpr std::size_t servers_max = 1000;
 
-  /// The category `instance_name` is reserved for the registry's own objects.
+  /// `instance_name` is the Ice identity category that is reserved for the registry's own objects.
   explicit kept_programs(std::string instance_name) : instance_name_{std::move(instance_name)} {}
 
-  /// Adds the kept servers to `stored` and `grid`. Returns false, and changes nothing, if there are none.
+  /// Adds to `stored` and `grid` the servers that nodes still run although the database lacks them. Returns false, and
+  /// changes nothing, if there are none.
   bool add_to(catalog::state& stored, deployment::grid_state& grid);
 
-  /// Whether this entry describes a kept server, that is, `add_to` created it.
+  /// Whether `add_to` created this entry, for a server that still runs although the database lacks it.
   [[nodiscard]] static bool is_kept(const descriptor::server_entry& server) noexcept;
 
  private:
@@ -38,7 +40,8 @@ class kept_programs {
 
   void follow_nodes(const deployment::grid_state& grid);
   void follow_applications(const catalog::state& stored);
-  /// Adds one kept server. `stored` holds the database plus the kept programs that were added earlier.
+  /// Adds one server that the database lacks to `stored` and `grid`. Both already include the servers from earlier
+  /// calls.
   void add_program(const program& kept, catalog::state& stored, deployment::grid_state& grid);
   [[nodiscard]] bool take_name(const std::string& name, const std::string& application);
 

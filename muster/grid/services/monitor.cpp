@@ -15,13 +15,14 @@ using catalog::health;
 using std::chrono::milliseconds;
 
 constexpr duration monitor_tick_interval = milliseconds{500};
-/// A longer gap between ticks means that the master was paused or waited for its disk, and may have missed renewals.
+/// A gap between ticks that is longer than this counts as a stall: the process was paused or waited for its disk. It
+/// may have missed TTL renewals, so the TTLs restart.
 constexpr duration stall_min = milliseconds{1500};
 /// Limits the restarts of a TTL after stalls. Otherwise a master that stalls often would never let a long TTL expire.
 constexpr int grants_max = 3;
 constexpr duration retry_delay = milliseconds{100};
-/// The gap between the first probes of consecutive checks. The offsets are taken modulo the check's interval. 101 ms
-/// divides no usual interval, so they do not collide.
+/// Staggers the checks: each one's first probe starts this long after the previous one's, modulo the check's interval.
+/// No usual interval is a multiple of 101 ms, so the start times do not coincide.
 constexpr duration probe_spacing = milliseconds{101};
 /// How long a check that cannot be run keeps passing. Then it turns into a warning, because its last result is too old.
 constexpr duration unchecked_time_max = std::chrono::minutes{1};
@@ -179,7 +180,8 @@ std::optional<proposal> monitor::handle_request(catalog::service_edit edit, inst
   auto subject = subject_of(stored_, edit);
   if (const auto* report = std::get_if<catalog::report_check>(&edit)) {
     if (const auto found = watches_.find(watch_key(report->id)); found != watches_.end()) renew(found->second);
-    // A pending proposal may be this check's expiry. In that case, the renewal must be proposed too.
+    // Skip storing a mere TTL renewal, unless a change of the same instance is pending. That change may be the check's
+    // expiry, which the renewal must then override.
     if (is_renewal(stored_, edit) && !(is_master_ && pending_proposals_.contains(subject))) return std::nullopt;
   }
   ++pending_proposals_[subject];
@@ -203,8 +205,8 @@ void monitor::handle_outcome(const proposal& proposed, bool has_succeeded, insta
     }
     return;
   }
-  // Only a stored registration restarts the timers. Otherwise another host's failed attempts to register the same id
-  // would keep a dead instance alive.
+  // Restart the check timers only for a registration that was stored successfully. Otherwise another host's failed
+  // attempts to register the same id would keep a dead instance alive.
   if (const auto* added = std::get_if<catalog::put_check>(&proposed.edit)) restart(added->check);
   if (const auto* again = std::get_if<catalog::register_instance>(&proposed.edit)) {
     std::ranges::for_each(again->wanted.checks, restart);
@@ -248,8 +250,8 @@ void monitor::renew(watch& one) {
 
 void monitor::set_silent(watch& one, bool is_silent) {
   if (is_silent == (one.silent_since != instant_never)) return;
-  // Do not count a check as newly silent if it is already critical and its instance is never removed. A new master
-  // inherits such checks, and they do not indicate a new outage.
+  // When detecting a mass outage, ignore a check that is already critical and whose instance is never removed. A new
+  // master inherits such checks, and they do not indicate a new outage.
   const bool is_old_news = one.shows(health::critical) && one.check->definition.remove_after_ms == 0;
   silence_of(one).remove(one.silent_since);
   one.silent_since = is_silent ? (is_old_news ? instant::min() : now_) : instant_never;
@@ -265,11 +267,12 @@ void monitor::handle_tick(instant now) {
   for (; !timers_.empty() && timers_.begin()->first.first <= now; timers_.erase(timers_.begin())) {
     due.emplace_back(timers_.begin()->second)->timer_at = instant_never;
   }
-  std::ranges::stable_sort(due, {}, &watch::due_at);  // overdue probes get the free slots first
+  std::ranges::stable_sort(due, {}, &watch::due_at);  // concurrent probes are limited, so start the most overdue first
   for (auto* one : due) {
     if (one->due_at <= now) one->has_ttl() ? expire(*one) : start_probe(*one);
   }
-  // Count all checks that have just fallen silent before removing any instance.
+  // Before removing any instance, determine whether most checks have stopped responding together, which pauses
+  // removals.
   if (settings_.pauses_removal) {
     of_ttls_.judge(now);
     of_probes_.judge(now);
@@ -346,7 +349,8 @@ void monitor::remove_if_due(watch& one) {
 
 void monitor::arm(watch& one) {
   auto next = std::min(one.due_at, removal_time(one));
-  // Retry an overdue action until the stored state shows its effect.
+  // If the check's expiry, probe or removal is overdue, schedule a retry. This repeats until the action has taken
+  // effect.
   if (next <= now_) next = now_ + (is_refused_ ? 10 * retry_delay : retry_delay);
   if (next >= one.timer_at) return;
   timers_.erase({std::exchange(one.timer_at, next), one.number});

@@ -28,8 +28,8 @@ struct proposal {
 using ttl_remainders = std::map<std::string, std::int64_t>;
 
 /// Times the health checks of a master or an agent: it expires TTLs, schedules probes, and removes instances that have
-/// been critical for too long. Nothing in it is stored, so a new master grants each check its full time. Sans-IO, and
-/// owned by one strand.
+/// been critical for too long. Its timers are not stored, so a new master starts each of them from the beginning.
+/// Sans-IO, and owned by one strand.
 class monitor {
  public:
   /// The monitor's output. Propose these edits in order, and before any edit that a later `handle_request` returns.
@@ -121,7 +121,7 @@ class monitor {
   ready ready_;
 };
 
-/// Whether the report only renews a TTL.
+/// Whether the edit only renews a check's TTL, and so need not be stored.
 [[nodiscard]] bool is_renewal(const catalog::state& stored, const catalog::service_edit& edit);
 
 }  // namespace muster::services

@@ -8,7 +8,7 @@
 
 namespace muster::services {
 
-/// One run of a check that has an interval.
+/// One run of a periodic health check, such as an HTTP or TCP check.
 struct probe {
   std::string key;
   std::uint64_t watch_number{0};

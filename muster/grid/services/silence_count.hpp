@@ -14,7 +14,8 @@ namespace muster::services {
 class silence_count {
  public:
   static constexpr std::size_t silent_min = 5;
-  /// A check that has been silent for longer counts as really dead, so that dead instances are eventually removed.
+  /// How long an unresponsive check counts as evidence of a mass outage. The limit ensures that removals resume, so
+  /// that dead instances are eventually removed.
   static constexpr duration memory = std::chrono::minutes{30};
 
   /// Counts a check. `silent_since` is when it stopped responding, or `instant_never` if it responds.
@@ -38,8 +39,8 @@ class silence_count {
   void restart(instant now) noexcept { calm_since_ = now; }
 
   [[nodiscard]] bool is_widespread() const noexcept { return is_widespread_; }
-  /// The end of the last widespread silence, or the last `restart`. Only silence after this time counts towards
-  /// removing an instance.
+  /// When the last mass outage of checks ended, or `restart` was last called. Only the time since then counts towards
+  /// the removal of an unresponsive instance.
   [[nodiscard]] instant calm_since() const noexcept { return calm_since_; }
 
  private:

@@ -184,7 +184,8 @@ std::vector<instance> instances_of(const descriptor::server_entry& server,
                                    const deployment::grid_state& grid, const catalog::host* agent) {
   auto declared = declared_by(server, grid.nodes.find(server.node), agent);
   const auto traits = traits_of(server);
-  // Without `wakes_by_name`, only a locate request or an allocation starts a server on demand.
+  // A server starts on demand if a lookup of its service name can start it (`wakes_by_name`), or if it has adapters
+  // that an Ice locate request or an allocation can activate.
   const bool can_be_demanded =
       traits.wakes_by_name ||
       (!adapters.empty() && (server.server->activation == "on-demand" || has_session_activation(server)));

@@ -11,12 +11,14 @@
 #include "muster/grid/services/cluster_state.hpp"
 #include "muster/grid/services/view.hpp"
 
-/// These functions convert the data of each `source` into instances. They leave the history empty.
+/// Functions that convert registrations, adapters, deployed servers and other sources into service instances. They
+/// leave `instance::history` empty.
 namespace muster::services {
 
 [[nodiscard]] instance instance_of(const std::shared_ptr<const catalog::registration>& record);
 [[nodiscard]] instance instance_of(const actor_offer& offer);
-/// Converts a dynamic adapter. `withdrawn` is null unless the adapter was withdrawn because it failed its check.
+/// Converts a dynamically registered Ice adapter into a service instance. `withdrawn` is null unless the adapter was
+/// withdrawn because it failed its check.
 [[nodiscard]] instance instance_of(const catalog::adapter& adapter, const catalog::withdrawal* withdrawn);
 
 /// Returns the instance that represents a replica in the built-in service `consul`.

@@ -48,7 +48,8 @@ struct instance {
   services::verdict verdict{};
   std::string node{};  ///< the name of a grid node, or of a cluster node
   std::string server{};
-  /// Suppresses `service_unavailable`: the instance starts on demand, or its replica group reports the problem.
+  /// If true, this instance's failure does not raise the problem `service_unavailable`, because it starts on demand or
+  /// its replica group already reports a problem.
   bool may_fail{false};
   std::vector<transition> history{};  ///< the last changes of status that this replica has seen; never empty in a view
   /// Null unless the instance is on an agent's machine or on an external host.
@@ -89,7 +90,8 @@ struct service {
   int wakeable{0};
 
   [[nodiscard]] int count(health status) const { return by_status.at(static_cast<std::size_t>(status)); }
-  /// Whether this is the service `consul`, which only Consul's clients and DNS expect in their lists.
+  /// Whether this is the built-in service `consul`, whose instances are the replicas. Only Consul's clients and DNS
+  /// expect to see it listed.
   [[nodiscard]] bool is_built_in() const {
     return std::cmp_equal(by_source.at(static_cast<std::size_t>(source::replicas)), instances.size());
   }
@@ -100,8 +102,8 @@ struct service {
   [[nodiscard]] std::vector<const instance*> callable(health worst) const;
 };
 
-/// A service's name and tags. An agent has the outline of every service, even if it does not subscribe to its
-/// instances.
+/// A service's name and tags, without its instances. An agent has this for every service, even for those that it does
+/// not subscribe to.
 struct outline {
   std::string name{};
   std::vector<std::string> tags{};  ///< sorted
@@ -117,7 +119,7 @@ struct view {
   catalog::named_map<service> by_name{};  ///< by name in lower case
   std::uint64_t index{1};
   std::uint64_t catalog_index{1};  ///< rises with every change except changes of health
-  std::uint64_t absence_index{1};  ///< the index of any service that does not exist
+  std::uint64_t absence_index{1};  ///< the version reported for unknown services; rises when one is removed
   services::claims claims{};       ///< the reserved names and ids; no instance in `by_name` conflicts with them
   catalog::named_map<std::shared_ptr<const catalog::host>> hosts{};  ///< by name in lower case
   catalog::named_map<outline> outlines{};                            ///< by name in lower case; empty at a replica
@@ -129,7 +131,7 @@ struct view {
   [[nodiscard]] const service* find(std::string_view name) const;
   [[nodiscard]] const instance* find(const place& at) const;
   [[nodiscard]] const catalog::host* find_host(std::string_view name) const;
-  /// Whether the service exists, even if only its outline is known.
+  /// Whether the service exists, even if this agent knows only its name and tags, and not its instances.
   [[nodiscard]] bool has(std::string_view name) const;
   [[nodiscard]] std::uint64_t index_of(std::string_view name) const;
   [[nodiscard]] std::vector<const service*> sorted() const;

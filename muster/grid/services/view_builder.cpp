@@ -264,7 +264,8 @@ void view_builder::put(const place& at, instance next) {
   const auto* known = editor_.find(at);
   const auto before = known != nullptr ? std::optional{*known} : std::nullopt;
   if (!editor_.put(at, next, now_ms_)) return;
-  // Use the deployed spelling of the service's name. The current one may come from an instance that will be excluded.
+  // Use the deployed instance's capitalisation of the service name. The current one may come from a registered
+  // instance, which is hidden once the name is reserved.
   if (is_exclusive_ && current().claims.names.get(at.first) == nullptr) {
     editor_.respell(at.first, next.record->instance.name);
   }

@@ -26,8 +26,9 @@ struct view_inputs {
 
 /// Builds a replica's `view` incrementally. Sans-IO, and owned by one strand.
 ///
-/// An instance that has registered itself is *excluded* while it violates the `claims` of deployed ones, no matter
-/// which came first. It stays in its source, and returns to the view when the claim ends.
+/// An instance that has registered itself is *excluded* from the view while it uses a name or id that is reserved for a
+/// deployed instance, no matter which came first. It stays registered, and returns to the view when the reservation
+/// ends.
 class view_builder {
  public:
   explicit view_builder(std::int64_t wall_clock_ms, const config::service_settings& settings = {});
@@ -35,7 +36,7 @@ class view_builder {
   /// Updates the view. Processes only the inputs that have changed since the last call.
   void update(view_inputs next, std::int64_t wall_clock_ms);
   [[nodiscard]] const view& current() const noexcept { return editor_.current(); }
-  /// One event for each instance that has been excluded since the last call.
+  /// Returns a log event for each instance that was hidden since the last call because its name or id is reserved.
   [[nodiscard]] std::vector<event> poll_events() { return std::exchange(events_, {}); }
 
  private:
@@ -44,13 +45,13 @@ class view_builder {
     names adapters;
     std::set<place> shown;
     std::int32_t pid{0};       ///< the server's process id in its node's last report
-    bool is_in_reload{false};  ///< see `follow_reload`
+    bool is_in_reload{false};  ///< its node is reloading, so its passing instances stay passing
   };
 
   [[nodiscard]] names take_changed_servers(const view_inputs& previous);
   void update_server(const std::string& id);
-  /// A node's reload leaves its servers running, but their health is unknown until the node has reconnected and has
-  /// checked the adopted processes. During that time a server `is_in_reload`, and its passing instances keep passing.
+  /// Updates `known.is_in_reload`, which keeps a server's passing instances passing while its node reloads. A reload
+  /// leaves the server running, but its health is unknown until the node has reconnected and checked it again.
   void follow_reload(const descriptor::server_entry& server, server_places& known) const;
   [[nodiscard]] bool passes_on(const place& at, std::string_view node) const;
   void update_host(std::string_view name, const catalog::hosted* before, const catalog::hosted* after);
@@ -71,7 +72,8 @@ class view_builder {
   view_inputs inputs_;
   view_editor editor_;
   std::map<place, instance> excluded_;
-  std::set<place> kept_;  ///< the instances from `kept_programs`; these reserve no names or ids
+  /// The instances whose servers still run although the database lacks them. They reserve no names or ids.
+  std::set<place> kept_;
   std::vector<event> events_;
   std::map<std::string, server_places, std::less<>> servers_;
   std::map<std::string, names, std::less<>> servers_of_node_;

@@ -53,8 +53,9 @@ place place_of(const instance& one, std::string_view key) {
 }
 
 view_editor::view_editor(std::int64_t wall_clock_ms) {
-  // The factor 25 keeps indices rising across restarts at up to 25,000 changes a second. Until 2096 an index has at
-  // most 14 digits, the most that Lua prints exactly.
+  // Start the indices at 25 times the clock's milliseconds, so that they keep rising across restarts at up to 25,000
+  // changes a second. The factor is small enough that, until 2096, an index has at most 14 digits, the most that Lua
+  // clients print exactly.
   view_.index = view_.catalog_index = view_.absence_index = static_cast<std::uint64_t>(wall_clock_ms) * 25 + 1;
 }
 

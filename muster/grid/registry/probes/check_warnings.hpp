@@ -12,7 +12,8 @@ struct listing {
   std::string address{};   ///< may be empty
   bool is_binding{false};  ///< if true, not listening at this address fails the check instead of causing a warning
   std::uint16_t port{0};
-  named_ports more_ports{};  ///< these cause only warnings, because a port may be meant for local use
+  /// Further named ports. If one is unreachable, that is only a warning, because it may be meant for local use.
+  named_ports more_ports{};
 };
 
 using warning_done = std::function<void(const result<std::string>&)>;

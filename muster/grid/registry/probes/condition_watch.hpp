@@ -16,9 +16,9 @@ namespace muster::probes {
 class condition_watch {
  public:
   struct subjects {
-    std::vector<std::filesystem::path> directories;  ///< the write probe uses only the first
+    std::vector<std::filesystem::path> directories;  ///< the directories to watch; test writes go only to the first
     std::function<std::string()> certificate_warning;
-    std::function<std::string()> other_disk_warning{};  ///< optional
+    std::function<std::string()> other_disk_warning{};  ///< optional: a further source of disk warnings
     std::function<void()> on_sound_disk{[] {}};         ///< called after each probe that has found the disk working
   };
 

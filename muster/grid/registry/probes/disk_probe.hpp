@@ -5,7 +5,7 @@
 
 namespace muster::probes {
 
-/// Both functions return a `daemon_condition::disk_warning`. They block while the disk hangs.
+/// Disk checks that return a warning text for the operator. Both functions block while the disk hangs.
 
 /// Returns a warning if the disk is nearly full, and otherwise an empty string.
 [[nodiscard]] std::string check_space(const std::filesystem::path& directory);

@@ -7,7 +7,8 @@
 
 namespace muster::probes {
 
-/// Runs the master's checks at the addresses that `services::may_call` allows.
+/// Runs the master's health checks. It connects only to addresses that the policy against SSRF (`services::may_call`)
+/// allows.
 class service_prober final : public registry::prober {
  public:
   explicit service_prober(const config::service_settings& settings) : settings_{settings} {}

@@ -94,7 +94,9 @@ class allocation_table {
  private:
   struct server_state {
     const offered_server* offered{nullptr};
-    bool is_exclusive{false};                     ///< exclusive in the offer, or still has an owner
+    /// True if only one session at a time may hold this server's objects. If a new offer lifts that restriction, it
+    /// stays true while the server has an owner.
+    bool is_exclusive{false};
     std::map<session_id, std::size_t> holders{};  ///< the number of objects that each session holds
   };
   struct object_state {
@@ -102,7 +104,7 @@ class allocation_table {
     server_state* server{nullptr};
     bool is_held{false};
   };
-  /// The requests for one target, and the objects that they may get.
+  /// The waiting requests for one object or type, and the objects that can satisfy them.
   struct queue {
     std::vector<object_state*> candidates;
     /// Used only if the target is a type. False if all servers that have an object of this type are disabled.
@@ -128,7 +130,7 @@ class allocation_table {
   /// The queues that `serve` has yet to check. The key is the ticket of the queue's next request to check.
   using pending_queues = std::map<allocation_ticket, const queue*>;
 
-  // Defined in allocation_offer.cpp.
+  // Rebuilds `servers_`, `objects_` and `queues_` from `offer_`. Defined in allocation_offer.cpp.
   void index_offer();
   void restore_holders();
 

@@ -31,12 +31,13 @@ struct filter_call {
   std::vector<filter_entry> entries{};
 };
 
-/// Computes the calls that keep a router's filters in step with the objects that a session may call. Does no I/O.
+/// Computes the calls that make a Glacier2 router's filters allow exactly the objects that a session may call. Does no
+/// I/O.
 class router_filter {
  public:
-  /// `permanent` must not be empty. Its entries are never removed from the router, because empty filters would let
-  /// every request pass. A call has at most `call_bytes_max` bytes of entries, unless a single entry is larger. This
-  /// keeps a call below the router's `Ice.MessageSizeMax`.
+  /// `permanent` lists the entries that are never removed from the router. It must not be empty, because empty filters
+  /// would let every request pass. A call has at most `call_bytes_max` bytes of entries, unless a single entry is
+  /// larger. This keeps a call below the router's `Ice.MessageSizeMax`.
   explicit router_filter(filter_entries permanent, std::size_t call_bytes_max = 64UL * 1024)
       : permanent_{std::move(permanent)}, call_bytes_max_{call_bytes_max} {}
 

@@ -10,8 +10,8 @@
 namespace muster::agents {
 namespace {
 
-/// How long a starting agent waits for a source replica. A replica that starts at the same time needs a few seconds,
-/// because it waits for the other agents first.
+/// How long a starting agent waits for a replica to read from. A replica that starts at the same time needs a few
+/// seconds, because it waits for the other agents first.
 constexpr duration start_time_max = std::chrono::seconds{6};
 constexpr duration confirmation_wait_max = std::chrono::milliseconds{250};
 constexpr duration topic_sweep_interval = std::chrono::minutes{1};
@@ -23,7 +23,8 @@ constexpr duration session_retry_delay = std::chrono::seconds{30};
 constexpr duration stored_knowledge_delay = std::chrono::seconds{2};
 constexpr duration reload_time_max = std::chrono::seconds{30};
 
-/// A replica before `version_with_witnesses` rejects a machine with too many checks, so send it only the worst checks.
+/// Trims a report to the host's least healthy checks, for an old replica (before `version_with_witnesses`) that would
+/// reject a host with too many checks.
 machine_report for_old_replica(machine_report report) {
   if (!report.host || report.host->checks.size() <= catalog::checks_max) return report;
   auto& checks = report.host->checks;
@@ -70,8 +71,8 @@ bool agent::restore(stored_knowledge stored, std::int64_t wall_clock_ms, instant
   if (!is_reload) withheld_until_ = now + stored_knowledge_delay;
   last_contact_ = now - age_of(stored.last_contact_ms);
   is_cut_off_ = stored.was_cut_off;
-  // Suspect a partition only if there was one, or if at least two other machines were alive. As in `directory`, a
-  // single missing machine may simply have failed.
+  // Assume that this machine is partitioned until another one connects, but only if the saved state shows a partition
+  // or at least two other live machines. A single missing machine may simply have failed.
   const auto was_alive = [this](const machine_stamp& machine) {
     return machine.name != reported_.host->name && machine.hearing == hearing::heard;
   };
@@ -153,7 +154,8 @@ void agent::follow_source(instant now) {
   subscribed_ = replicas_.source();
   if (!subscribed_) return;
   if (has_changed) return send({*subscribed_}, mirror_.subscribe_again());
-  if (replicas_.is_source_cut_off()) return;  // a partitioned source would report a new topic's instances as critical
+  // Do not subscribe to more services at a partitioned replica: it would report their instances as critical.
+  if (replicas_.is_source_cut_off()) return;
   auto changes = mirror_.poll_topic_changes();
   if (!changes.added.empty() || !changes.dropped.empty()) send({*subscribed_}, std::move(changes));
 }
@@ -161,7 +163,8 @@ void agent::follow_source(instant now) {
 void agent::note_contact(instant now) {
   if (replicas_.is_source_heard()) is_cut_off_ = replicas_.is_source_cut_off();
   const bool is_source_usable = replicas_.is_source_heard() && !is_cut_off_ && !replicas_.is_source_outdated();
-  // After the agent has lost its source, its data stays stale until a new source has sent all of it again.
+  // After the agent has lost the replica that it reads from, its data counts as stale until a replica has sent all of
+  // it again.
   const bool has_source = is_source_usable && (has_source_ || mirror_.is_current());
   if (has_source || has_source_) last_contact_ = replicas_.last_contact();
   if (std::exchange(has_source_, has_source) && !has_source) {
@@ -262,7 +265,8 @@ void agent::answer(const std::vector<std::pair<ticket, result<void>>>& answers, 
   while (!unconfirmed_.empty()) {
     const auto& [mark, waiting] = *unconfirmed_.begin();
     if (mark > marks_returned_ && now < waiting.deadline && replicas_.is_source_heard()) return;
-    // Stop waiting: the mark may have been lost when the source failed.
+    // Answer the callers. After a timeout or a failure of the replica, treat the `sync_mark` as echoed, because the
+    // echo may never come.
     marks_returned_ = std::max(marks_returned_, mark);
     for (const auto caller : waiting.callers) ready_.answers.emplace_back(caller, result<void>{});
     unconfirmed_.erase(unconfirmed_.begin());
@@ -270,7 +274,7 @@ void agent::answer(const std::vector<std::pair<ticket, result<void>>>& answers, 
 }
 
 void agent::publish() {
-  // Stop delaying lookups once the source has sent all topics, which replace the saved data.
+  // Stop delaying lookups once fresh data from a replica has replaced all the data that was loaded from disk.
   if (withheld_until_ != instant_never && has_source_ && mirror_.is_current() && mirror_.doubts().empty()) {
     withheld_until_ = instant_never;
   }

@@ -29,11 +29,11 @@ class agent {
     bool follows_small_grids{true};
   };
 
-  /// The driver performs the effects in the order of the members.
+  /// The actions that the agent's caller must perform, in the order of these members.
   struct ready {
     std::vector<outgoing> messages;
     std::shared_ptr<const agents::knowledge> knowledge;  ///< null if it has not changed
-    std::vector<stored_change> to_store;                 ///< see `local_services::ready`
+    std::vector<stored_change> to_store;                 ///< write these atomically, then call `handle_stored`
     std::vector<services::probe> probes;
     std::vector<std::pair<ticket, result<void>>> answers;
     std::vector<std::pair<std::uint64_t, result<http_answer>>> http_answers;  ///< by `http_call::id`
@@ -51,8 +51,9 @@ class agent {
   /// Returns the remaining time of each TTL check, to be saved in `stored_knowledge::ttls`.
   [[nodiscard]] services::ttl_remainders ttls(instant now) const { return local_.ttls(now); }
   void handle_session(const session_event& happened, instant now);
-  /// Applies a caller's edit of the local services; see `local_services`. Also fails like `services::claims::check`.
-  /// The answer waits briefly until the edit is visible at the *source*, the replica from which the agent reads.
+  /// Applies a caller's edit of the services registered at this agent. Fails if the edit is invalid, cannot be stored,
+  /// or uses a name or id that is reserved for a deployed instance. The answer waits briefly until the edit is visible
+  /// at the *source*, the replica from which the agent reads.
   void handle_edit(ticket caller, catalog::service_edit edit, std::int64_t wall_clock_ms, instant now);
   [[nodiscard]] result<void> handle_definitions(std::vector<catalog::service_edit> edits, std::int64_t wall_clock_ms,
                                                 instant now);
@@ -61,7 +62,8 @@ class agent {
   void handle_machine(machine_state state) { local_.handle_machine(state); }
   /// Takes the new status of a server from the agent's node.
   void handle_server(const node_protocol::server_status& status) { mirror_.own().handle_server(status); }
-  /// Subscribes to a topic that a caller reads. Repeat the call more often than `mirror::topic_life`.
+  /// Subscribes to a topic, usually a service name, that a caller is reading. The subscription expires unless the call
+  /// is repeated within `mirror::topic_life`.
   void handle_want(const std::string& topic, instant now) { mirror_.handle_want(topic, now); }
   /// Forwards an HTTP request to a replica; see `tunnel`.
   void handle_call(http_call call) { tunnel_.handle_call(std::move(call)); }
@@ -75,7 +77,7 @@ class agent {
   [[nodiscard]] instant next_deadline() const noexcept;
 
  private:
-  /// Edits that have succeeded locally, but are not yet visible at the source replica.
+  /// Edits that have succeeded locally, but are not yet visible at the replica from which the agent reads.
   struct unconfirmed {
     instant deadline{};
     std::vector<ticket> callers{};
@@ -104,15 +106,17 @@ class agent {
   machine_version version_;   ///< the version of `reported_`
   std::uint64_t marks_sent_{0};
   std::uint64_t marks_returned_{0};
-  std::map<std::uint64_t, unconfirmed> unconfirmed_;  ///< by the number of the `sync_mark` that confirms them
+  std::map<std::uint64_t, unconfirmed> unconfirmed_;  ///< by the number of the `sync_mark` whose echo they await
   std::multimap<instant, link_id> closes_at_;         ///< when to close each rejected or unreadable session
   std::string logged_rejection_;
-  /// True if the source replica responds, is neither partitioned nor stale, and has replaced the agent's stale data.
+  /// True if the replica from which the agent reads is responding, is neither partitioned nor stale, and has refreshed
+  /// all of the agent's data.
   bool has_source_{false};
-  bool is_cut_off_{false};  ///< the last source that answered was partitioned
+  bool is_cut_off_{false};  ///< the replica that the agent last read from was partitioned
   instant last_contact_;
   instant start_ends_at_;
-  instant withheld_until_{instant_never};  ///< see `knowledge::is_withheld`
+  /// Until this time, lookups wait for a replica instead of using the data that was loaded from disk.
+  instant withheld_until_{instant_never};
   instant next_sweep_;
   std::shared_ptr<const knowledge> published_;
   ready ready_;

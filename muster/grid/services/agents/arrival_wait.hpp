@@ -11,8 +11,8 @@ namespace muster::agents {
 /// earlier, its lists would be incomplete, and load balancers would drop healthy instances.
 class arrival_wait {
  public:
-  /// By the time `from`, all agents are trying to connect. `expected` is only a hint: those agents may have died, and
-  /// others may arrive.
+  /// `from` is the time by which all live agents will be trying to connect. `expected` names the agents to wait for,
+  /// but is only a hint: they may have died, and others may arrive.
   arrival_wait(instant from, std::set<std::string> expected);
 
   void handle_arrival(const std::string& agent, instant now);

@@ -5,7 +5,8 @@
 #include <vector>
 #include "muster/grid/services/agents/messages.hpp"
 
-/// Turns the difference between two views into messages, and back. All of `after` is new if `before` is empty.
+/// Encodes the difference between two service views as update messages for agents, and unpacks such messages. With an
+/// empty `before`, a message has the full state.
 namespace muster::agents {
 
 /// Returns the changes of one topic between two views. Appends the name of each affected machine to `machines`,

@@ -84,7 +84,7 @@ void directory::restore(const std::string& agent, instant now) {
   auto& [known, shown] = hidden.mapped();
   if (known.is_silent) ++silent_count_;
   shown_.put(agent, std::move(shown));
-  // The agent is removed again unless it also answers its pings.
+  // Set a deadline, at which the agent is removed again unless it has answered a ping.
   set_deadline(agent, agents_.emplace(agent, std::move(known)).first->second, now + grace);
 }
 
@@ -100,7 +100,8 @@ void directory::forget(const std::string& agent) {
 }
 
 void directory::note_presence(const std::string& agent, const entry& known) {
-  // Do not track another server agent here. If it fails, it is reported as a missing replica.
+  // Report another server agent as `gone`, so that it never counts as a lost agent: its failure is already reported as
+  // a missing replica.
   const bool is_gone = known.is_leaving || (known.host.role == catalog::host_role::server && agent != own_name_);
   const auto otherwise = known.is_silent ? presence::lost : presence::heard;
   presence_changes_.push_back({agent, is_gone ? presence::gone : otherwise});
@@ -111,8 +112,8 @@ void directory::handle_silence(const std::string& agent, bool is_silent, instant
   const auto found = agents_.find(agent);
   if (found == agents_.end()) return;
   auto& known = found->second;
-  // An agent that has announced its shutdown has not failed, even if its pings time out before its session is seen to
-  // close.
+  // Treat an agent that has announced its shutdown as disconnected rather than failed, even if its pings time out
+  // before its session closes.
   if (is_silent && known.is_leaving) return begin_grace(agent, known, now);
   set_silent(agent, known, is_silent, now);
   is_silent ? note_missed_pings(agent, now) : set_deadline(agent, known, instant_never);
@@ -225,7 +226,8 @@ void directory::remove(const std::string& agent) {
   if (known.has_session) hidden_.try_emplace(agent, known, *shown_.get(agent));
   shown_.erase(agent);
   MUSTER_INVARIANT(shown_.size() == agents_.size() && silent_count_ <= agents_.size(), "each known agent is shown");
-  // If an operator removes the lost machines, they are really dead, and this replica is not partitioned.
+  // Stop assuming a partition once fewer than two of the machines that failed together are left. By removing them, an
+  // operator confirms that they are really dead.
   if (lost_together_.erase(agent) != 0 && lost_together_.size() < 2) is_cut_off_ = false;
   events_.push_back(event{severity::info, known.is_leaving ? "agent_left" : "agent_removed"}.with("node", agent));
 }

@@ -25,7 +25,8 @@ class directory {
   static constexpr duration grace = std::chrono::seconds{5};
   static constexpr std::size_t agents_max = 20'000;
 
-  /// A silent agent is forgotten after `remove_after`. The agent named `own_name` runs beside this replica.
+  /// An agent that does not respond is forgotten after `remove_after`. `own_name` names the agent in this replica's own
+  /// process.
   directory(duration remove_after, std::string own_name)
       : remove_after_{remove_after}, own_name_{std::move(own_name)} {}
 
@@ -36,7 +37,7 @@ class directory {
   void handle_silence(const std::string& agent, bool is_silent, instant now);
   void handle_closed(const std::string& agent, instant now);
   void handle_tick(instant now);
-  /// Removes the agent's instances now, if it is silent.
+  /// Removes an unresponsive agent and its instances immediately. Does nothing if the agent responds.
   void forget(const std::string& agent);
 
   void await_agents(arrival_wait wait) { wait_ = std::move(wait); }
@@ -46,7 +47,7 @@ class directory {
   [[nodiscard]] const catalog::named_map<catalog::hosted>& current() const noexcept { return shown_; }
   [[nodiscard]] std::size_t agents_heard() const noexcept { return agents_.size() - silent_count_; }
   [[nodiscard]] std::vector<std::string> names_heard() const;
-  /// See `attendance::digest`.
+  /// Returns a hash of the names of the agents that this replica considers alive. Agents compare it between replicas.
   [[nodiscard]] std::uint64_t digest() const;
   [[nodiscard]] machine_stamp stamp_of(const std::string& agent) const;
   /// Whether this replica is probably partitioned: several machines have stopped answering at once, without a shutdown

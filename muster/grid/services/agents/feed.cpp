@@ -22,7 +22,8 @@ void feed::handle(link_id link, const change_topics& message) {
     if (topics.erase(topic) != 0) drop_topic(link, topic);
   }
   for (const auto& topic : message.added) {
-    // Ignore topics beyond the limits. A correct agent subscribes to `everything` instead.
+    // Ignore a topic if its name is too long or the agent has too many topics. An agent that reaches these limits is
+    // expected to subscribe to `everything` instead.
     const auto named_topics = topics.size() - topics.count(std::string{everything});
     const bool is_allowed = topic == everything || (named_topics < topics_max && topic.size() <= topic_bytes_max);
     if (is_allowed && topics.insert(topic).second) new_followers_[topic].insert(link);

@@ -9,8 +9,8 @@
 
 namespace muster::agents {
 
-/// Sends changes of the services to the agents that use this replica as their source, and to agents that inquire about
-/// a machine. Each change is encoded once for all its subscribers. Sans-IO, and owned by one strand.
+/// Sends changes of the services to the agents that read from this replica, and to agents that have subscribed to a
+/// single machine's state. Each change is encoded once for all its subscribers. Sans-IO, and owned by one strand.
 class feed {
  public:
   void handle(link_id link, const subscribe& message);
@@ -18,13 +18,15 @@ class feed {
   void handle(link_id link, const sync_mark& message) { marks_.emplace_back(link, message); }
   void handle(link_id link, const unsubscribe& message);
   void handle(link_id link, const change_inquiries& message);
-  /// Sends `stamped_update` on this link from now on. Call it when the agent has sent a `versioned_report`.
+  /// From now on, includes each machine's liveness and version in the updates on this link. Call it when the agent has
+  /// shown that it supports them, by sending a `versioned_report`.
   void use_stamps(link_id link) { stamped_.insert(link); }
   [[nodiscard]] bool uses_stamps(link_id link) const { return stamped_.contains(link); }
   /// Removes all subscriptions of a link. Call it when the agent's session has ended.
   void forget(link_id link);
 
-  /// Returns the changes since the last call, followed by the answers to new messages. `view` must include `reports`.
+  /// Returns the messages for the agents: the changes since the last call, followed by the answers to their new
+  /// requests. `view` must already reflect the agents' `reports`.
   [[nodiscard]] std::vector<outgoing> poll_messages(const services::view& view, const directory& reports,
                                                     const grid_facts& facts);
 
@@ -55,7 +57,7 @@ class feed {
   std::map<std::string, link_set, std::less<>> new_followers_;
   link_set stamped_;
   std::map<link_id, std::set<std::string>> machines_of_;
-  std::map<std::string, inquiry> inquiries_;  ///< by machine
+  std::map<std::string, inquiry> inquiries_;  ///< the subscriptions to single machines, by machine name
   std::vector<std::pair<link_id, sync_mark>> marks_;
   std::vector<outgoing> messages_;
 };

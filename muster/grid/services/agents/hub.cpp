@@ -7,13 +7,14 @@
 namespace muster::agents {
 namespace {
 
-/// The minimum time between two `census` broadcasts. Each goes to all agents, so sending one for every agent that
+/// The minimum time between two broadcasts of the replica's agent count (`census`). A broadcast for every agent that
 /// connects would cause too much traffic.
 constexpr duration census_interval = std::chrono::seconds{1};
-/// How long a replica must stay stale before the agents are notified. Every change of the master makes the replicas
-/// stale for a moment.
+/// How long a replica must stay stale before the agents are notified. The delay hides the moment of staleness that
+/// every change of the master causes.
 constexpr duration standing_delay = std::chrono::seconds{1};
-/// In a grid within these limits, it costs little to send each change to each agent.
+/// A grid within these limits counts as small: sending each change to each agent is cheap, so agents may subscribe to
+/// all services.
 constexpr std::size_t small_grid_agents_max = 100;
 constexpr std::size_t small_grid_instances_max = 1000;
 
@@ -158,8 +159,8 @@ void hub::send_census(const census& current, instant now) {
     const attendance present{directory_.digest(), directory_.is_cut_off()};
     if (std::exchange(attendance_, present) != present) for_attendance = all_links();
   }
-  // A new agent gets the values that were last broadcast, not the current ones. Later broadcasts happen only when a
-  // value differs from the last one, so any other value might never be corrected.
+  // Send a new agent the values that were last broadcast, not the current ones. If a current value changed back before
+  // the next broadcast, nothing would be sent, and the new agent would keep the wrong value.
   std::erase_if(for_attendance, [this](link_id link) { return !feed_.uses_stamps(link); });
   if (!for_attendance.empty()) ready_.messages.push_back({std::move(for_attendance), encode(attendance_)});
   if (!for_census.empty()) ready_.messages.push_back({std::move(for_census), encode(census_)});

@@ -13,8 +13,8 @@
 
 namespace muster::agents {
 
-/// A replica's side of the protocol with agents: it collects their reports in a `directory`, and serves their `feed`.
-/// Sans-IO, and owned by one strand.
+/// A replica's side of the protocol with agents: it collects their reports in a `directory`, and sends them the changes
+/// of the services through a `feed`. Sans-IO, and owned by one strand.
 ///
 /// In each turn the driver passes the inputs, calls `handle_tick`, builds its view from `reports`, and then calls
 /// `poll_ready` with that view.
@@ -43,10 +43,10 @@ class hub {
   /// agents may not have noticed that the replica's machine has rebooted.
   void handle_serving(bool is_new_grid, instant now, instant old_sessions_end, std::set<std::string> expected);
   void handle_session(const session_event& happened, instant now);
-  /// Queues the answer to a forwarded HTTP request. It is sent after the updates of the next view, so that the client
-  /// can read its own writes at the agent.
+  /// Queues the answer to a forwarded HTTP request. It is sent only after the pending service updates, so that the
+  /// client can read its own writes at the agent.
   void handle_answer(link_id link, http_answer answer) { answers_.emplace_back(link, std::move(answer)); }
-  /// Sets whether this replica is stale; see `standing`. The agents are told only if it stays stale for a while.
+  /// Records whether this replica is stale. The agents are notified only if it stays stale for a while.
   void handle_standing(bool is_outdated, instant now);
   void handle_tick(instant now) { directory_.handle_tick(now); }
   void forget(const std::string& agent) { directory_.forget(agent); }
@@ -65,7 +65,8 @@ class hub {
 
   [[nodiscard]] result<void> receive(const std::string& agent, session& from, byte_view content, instant now);
   void end_session(const std::string& agent, const session& ended, instant now);
-  /// Sends the `census` and the `attendance` to new agents, and to all agents if they have changed.
+  /// Sends the summaries by which agents choose a replica (`census` and `attendance`) to new agents, and to all agents
+  /// if they have changed.
   void send_census(const census& current, instant now);
   void send_standing(instant now);
   [[nodiscard]] bool has_urgent_news(bool knows_services) const;
@@ -75,7 +76,7 @@ class hub {
   directory directory_;
   feed feed_;
   std::map<std::string, session> sessions_;  ///< by the agents' names
-  std::vector<link_id> newcomers_;           ///< the links that have received no census yet
+  std::vector<link_id> newcomers_;           ///< the new links, which have not been sent `census_` yet
   census census_;                            ///< as last sent to all agents
   attendance attendance_;                    ///< as last sent to all agents
   standing standing_;                        ///< as last sent to all agents

@@ -10,18 +10,18 @@
 namespace muster::agents {
 namespace {
 
-/// How long a replica needs to notice that it is partitioned. The timeouts of its sessions can be up to a second apart.
+/// How long a replica needs to notice that it is partitioned, given that its sessions time out up to a second apart.
 constexpr duration cut_off_notice_time = std::chrono::milliseconds{1500};
 constexpr duration witness_wait_max = std::chrono::seconds{6};
-/// How long a replica must report a lower incarnation as alive before the agent accepts it. No replica reports a dead
-/// process as alive for this long, so the machine's clock must have been set back.
+/// How long a replica must report a machine as alive with an older incarnation before the agent believes it. A dead
+/// process is never reported as alive for this long, so the process must be a new one whose clock was set back.
 constexpr duration incarnation_proof_time = std::chrono::seconds{10};
-/// How long the replicas' digests must differ before the agent requests their lists of agents. Brief differences are
-/// normal: replicas notice an arrival or a failure at different times, and report only once a second.
+/// How long the hashes of two replicas' agent lists must differ before the agent requests the full lists. Brief
+/// differences are normal: replicas notice an arrival or a failure at different times, and report only once a second.
 constexpr duration roll_call_delay = std::chrono::seconds{2};
 constexpr duration roll_call_delay_max = std::chrono::seconds{15};
-/// Limits how many machines are verified because the source does not list them. If the source lacks more, the agent
-/// will soon switch to another replica anyway.
+/// Limits how many machines the agent verifies with other replicas because the replica that it reads from does not list
+/// them. If that replica lacks more, the agent will soon switch to another one anyway.
 constexpr std::size_t doubts_from_rolls_max = 1024;
 
 }  // namespace
@@ -33,7 +33,7 @@ void inquiries::handle(link_id link, testimony given, instant now) {
   auto& statements = found->second.statements;
   auto& update = given.update;
   if (update.is_whole) statements[machine] = {.since = now};
-  if (!statements.contains(machine)) return;  // this update belongs to an earlier inquiry
+  if (!statements.contains(machine)) return;  // ignore a late update from an earlier subscription
   auto& [picture, since, is_shown] = statements.at(machine);
   const auto before = std::exchange(picture.stamp, given.stamp);
   if (before.hearing != given.stamp.hearing || before.version.incarnation != given.stamp.version.incarnation) {
@@ -141,8 +141,8 @@ bool inquiries::accept_silence(const statement& of_source, bool is_only_witness,
   if (shown != nullptr && replicas_.is_source_doubted()) return false;
   if (told.hearing == hearing::silent && shown != nullptr) {
     if (replicas_.is_source_cut_off()) return false;
-    // Wait for replicas that may still connect. Perhaps only the source's link to the machine is broken, and the
-    // replicas that can reach the machine are being reloaded.
+    // Before treating the machine as failed, wait for replicas that may still connect. Perhaps only one replica's link
+    // to the machine is broken, and those that can reach it are being reloaded.
     if (shown->hearing >= hearing::closed && !is_due(replicas_.witnesses_due_at(now), now)) return false;
     const bool may_be_cut_off = is_only_witness && replicas_.is_source_own();
     if (may_be_cut_off && !is_due(of_source.since + cut_off_notice_time, now)) return false;
@@ -151,12 +151,13 @@ bool inquiries::accept_silence(const statement& of_source, bool is_only_witness,
       return false;
     }
   }
-  // Wait for another replica before removing the machine, because a source that has just started knows only the
+  // Wait for another replica before removing the machine, because a replica that has just started knows only the
   // machines that can reach it.
   const bool is_doubtful = told.hearing == hearing::absent && shown != nullptr && shown->hearing >= hearing::closed;
   if (is_doubtful && replicas_.awaits_witness(now) && !is_due(of_source.since + witness_wait_max, now)) return false;
   mirror_.show(of_source.picture, /*is_from_source=*/true);
-  // Compare the digests again, because a witness may have lost and regained the machine without a change of its digest.
+  // Force a new comparison of the replicas' agent lists. Another replica may have lost and regained the machine between
+  // two reports, so that the hash of its list shows no change.
   differences_.clear();
   return true;
 }

@@ -11,13 +11,15 @@
 
 namespace muster::agents {
 
-/// Checks with other replicas before an agent treats a machine as failed. A machine that is being verified in this way
-/// is *in doubt*; see `mirror`. This class queries each *witness*, a replica that could be the agent's source, and puts
-/// the newest state from any witness that still reaches the machine into the mirror. Sans-IO, and owned by one strand.
+/// Checks with other replicas before an agent treats a machine as failed. Sans-IO, and owned by one strand.
 ///
-/// A source sends nothing about a machine that it has removed or never seen. So if a witness and the source reach
-/// different agents, both are asked for their *rolls*, the lists of those agents. The machines that the source lacks
-/// are then in doubt too.
+/// An agent normally reads from one replica, its *source*. While a machine's state is being verified (it is *in
+/// doubt*), this class queries each *witness*, that is, each replica that is fit to be the source. The agent's `mirror`
+/// then shows the newest state from a witness that still reaches the machine.
+///
+/// The source sends nothing about a machine that it has removed or never seen. So if a witness and the source reach
+/// different agents, both are asked for their lists of agents (*rolls*), and the machines that the source lacks are
+/// verified too.
 class inquiries {
  public:
   inquiries(agents::mirror& mirror, const source_choice& replicas) : mirror_{mirror}, replicas_{replicas} {}
@@ -25,7 +27,8 @@ class inquiries {
   void handle(link_id link, testimony given, instant now);
   void handle(link_id link, const roll& given);
 
-  /// Changes the mirror, and returns the messages for the replicas. Call it after `source_choice::advance`.
+  /// Applies the replicas' answers to the agent's copy of the services, and returns the next queries to send. Call it
+  /// after `source_choice::advance`.
   [[nodiscard]] std::vector<outgoing> advance(instant now);
   [[nodiscard]] instant next_deadline() const noexcept { return deadline_; }
 
@@ -39,12 +42,13 @@ class inquiries {
   struct witness {
     std::set<std::string> asked{};
     std::map<std::string, statement> statements{};
-    /// The agents that this witness reaches; kept until the source's list arrives.
+    /// The agents that this replica reaches. The list is kept until it can be compared with that of the replica from
+    /// which the agent reads.
     std::optional<std::set<std::string>> heard{};
   };
 
-  /// Chooses which replica's report about `machine` the mirror shows. Returns true if the source's report was accepted,
-  /// which ends the inquiry.
+  /// Chooses which replica's report about `machine` the agent shows. Returns true if it is the report of the replica
+  /// from which the agent normally reads; that ends the verification.
   [[nodiscard]] bool decide(const std::string& machine, const witness_list& present, instant now);
   [[nodiscard]] bool accept_silence(const statement& of_source, bool is_only_witness, instant now);
   [[nodiscard]] bool is_recent_enough(const statement& heard, instant now);
@@ -56,7 +60,9 @@ class inquiries {
   agents::mirror& mirror_;
   const source_choice& replicas_;
   std::map<link_id, witness> witnesses_;
-  witness_list differences_;  ///< the XOR of each witness's digest with the source's, where they differ
+  /// For each replica that reaches different agents than the agent's source replica does: the XOR of the hashes of
+  /// their two agent lists.
+  witness_list differences_;
   instant roll_call_at_{instant_never};
   instant roll_call_latest_{instant_never};
   instant deadline_{instant_never};

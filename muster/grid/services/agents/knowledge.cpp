@@ -14,8 +14,8 @@ stored_knowledge knowledge::to_store(std::int64_t wall_clock_ms, instant now) co
   for (const auto& outline : followed.outlines) out.outlines.changed.push_back(outline.value);
   for (const auto& topic : topics) out.topics.push_back(topic.name);
   for (const auto& stamp : stamps) out.content.stamps.push_back(stamp.value);
-  // Store only subscribed topics, because no source would update the other entries. Those belong to this agent, or to
-  // machines whose state is being verified (see `mirror`).
+  // Save only the services that the agent subscribes to, because no replica would update the others after a restart.
+  // The others hold only instances of this machine, or of machines whose state is being verified.
   if (topics.get(everything) == nullptr) {
     for (const auto& service : picture.services.by_name) {
       if (topics.get(service.name) == nullptr) followed.by_name.erase(service.name);

@@ -20,16 +20,16 @@ enum class coverage : std::uint8_t {
 struct knowledge {
   services::picture picture{};
   catalog::named_map<bool> topics{};          ///< the topics for which `picture` has all instances
-  std::shared_ptr<const grid_facts> facts{};  ///< null until a replica has sent the facts and the outlines
-  bool has_source{false};                     ///< if false, `picture` is stale
+  std::shared_ptr<const grid_facts> facts{};  ///< null until a replica has sent these and the list of services
+  bool has_source{false};                     ///< a usable replica feeds the agent; if false, `picture` is stale
   bool is_starting{true};                     ///< the agent has had no time yet to find a replica
   bool follows_everything{false};             ///< the agent stays subscribed to `everything`, even without callers
-  instant last_contact{};  ///< the last contact with a source; valid only while `has_source` is false
+  instant last_contact{};  ///< when a replica last fed the agent; valid only while `has_source` is false
   catalog::named_map<machine_stamp> stamps{};
   std::string source_name{};
-  bool is_cut_off{false};   ///< the last source was partitioned
+  bool is_cut_off{false};   ///< the replica that the agent last read from was partitioned
   bool is_withheld{false};  ///< the data comes from the disk and may be old, so callers wait a moment for a replica
-  bool is_outdated{false};  ///< the source is stale, so a service that it lacks may still exist
+  bool is_outdated{false};  ///< the agent reads from a stale replica, so an unlisted service may still exist
 
   [[nodiscard]] coverage of_outlines() const noexcept { return coverage_if(facts != nullptr && !is_withheld); }
   /// Whether the agent can answer a query about `topic`. If no replica is available but the agent has its own instances

@@ -18,8 +18,8 @@ namespace {
 constexpr duration write_retry_delay = std::chrono::seconds{5};
 constexpr std::size_t waiting_callers_max = 65'536;
 
-// These markers record where a definition came from. They are stored in `registration::caller` and
-// `check_origin::address` in place of the agent's address, which may change.
+// Markers for whether a service or check was registered by a caller or defined in a file. They are stored in
+// `registration::caller` and `check_origin::address`. The agent's address is not stored there, because it may change.
 constexpr std::string_view from_caller = "caller";
 constexpr std::string_view from_file = "file";
 
@@ -35,7 +35,7 @@ result<void> apply_to(catalog::state& state, const catalog::service_edit& edit, 
 result<void> prepare(catalog::service_edit& edit, std::string_view source) {
   if (auto* added = std::get_if<catalog::register_instance>(&edit)) added->wanted.caller = source;
   if (auto* added = std::get_if<catalog::put_check>(&edit); added != nullptr && added->instance.empty()) {
-    added->check.definition.remove_after_ms = 0;  // there is no instance to remove
+    added->check.definition.remove_after_ms = 0;  // a check of the host has no instance to deregister
   }
   for (auto* check : services::checks_in(edit)) {
     if (check->id == presence_check_id) {
@@ -115,8 +115,8 @@ void local_services::handle_edit(ticket caller, catalog::service_edit edit, std:
 }
 
 local_services::batch* local_services::batch_for(const services::proposal& proposed, const result<void>& applied) {
-  // A retried edit changes nothing, and a retried removal gets `not_found`. Both must wait until the original is on
-  // disk.
+  // Answer a failed edit immediately, except for a removal that got `not_found`. It may be a retry, and like any
+  // retried edit it must wait until the original is on disk.
   if (!applied && !(applied.error().code == errc::not_found && services::is_removal(proposed.edit))) return nullptr;
   const auto* lost_check = applied ? nullptr : std::get_if<catalog::remove_check>(&proposed.edit);
   const auto had_check = [&](const auto& entry) { return entry.second && entry.second->find_check(lost_check->id); };

@@ -68,7 +68,8 @@ class local_services {
   [[nodiscard]] ready poll_ready(std::int64_t wall_clock_ms, instant now);
   [[nodiscard]] instant next_deadline() const noexcept;
 
-  /// The host and its instances as of the last `poll_ready`, without the checks' requests, which may hold secrets.
+  /// Returns the host and its instances as of the last `poll_ready`. The requests that their health checks send are
+  /// left out, because they may hold secrets.
   [[nodiscard]] const catalog::hosted& shown() const noexcept { return shown_; }
 
  private:
@@ -89,7 +90,7 @@ class local_services {
   [[nodiscard]] result<void> apply(const services::proposal& proposed, std::int64_t wall_clock_ms, instant now);
   void apply_proposals(std::int64_t wall_clock_ms, instant now);
   [[nodiscard]] result<void> define(definitions wanted);
-  /// The write for which the edit's answer must wait. Null if the outcome is already certain.
+  /// Returns the pending disk write that must finish before the edit is answered, or null if it can be answered now.
   [[nodiscard]] batch* batch_for(const services::proposal& proposed, const result<void>& applied);
   void roll_back(const batch& failed);
   void begin_write(instant now);

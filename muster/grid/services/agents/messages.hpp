@@ -47,15 +47,15 @@ struct machine_version {
   friend auto operator<=>(const machine_version&, const machine_version&) = default;
 };
 
-/// A `machine_report` with its version, used since the protocol version `version_with_witnesses`. A replica that
-/// receives one sends this agent `stamped_update` instead of `topic_update`, and also sends it `attendance`.
+/// A `machine_report` with its version, used since the protocol version `version_with_witnesses`. It also tells the
+/// replica that this agent understands the newer messages `stamped_update` and `attendance`.
 struct versioned_report {
   machine_version version{};
   machine_report report{};
 };
 
-/// Subscribes to single machines. The replica sends a `testimony` for each added machine, and another after each
-/// change.
+/// Changes an agent's subscriptions to individual machines. The replica sends the state of each added machine (a
+/// `testimony`), and then each change of it.
 struct change_inquiries {
   std::vector<std::string> dropped{};
   std::vector<std::string> added{};
@@ -69,8 +69,8 @@ struct farewell {};
 
 // --- From an agent to its *source*, the one replica from which it reads ---
 
-/// Makes the replica the agent's source. The replica sends the service outlines, the `grid_facts` and the full state of
-/// each topic, and afterwards their changes.
+/// Asks a replica to become the one from which the agent reads. The replica sends the names and tags of all services,
+/// the `grid_facts` and the full state of each topic, and afterwards their changes.
 struct subscribe {
   std::vector<std::string> topics{};
 };
@@ -105,12 +105,12 @@ using from_agent = std::variant<machine_report, farewell, subscribe, unsubscribe
 
 // --- From a replica to every agent ---
 
-/// The replica ignores this agent for the rest of the session.
+/// Tells an agent that the replica has rejected it, and will ignore it for the rest of the session.
 struct rejection {
   std::string reason{};
 };
 
-/// A summary of the replica's state, by which agents choose their source.
+/// A summary of the replica's state, by which agents choose the replica to read from.
 struct census {
   std::uint64_t agents_heard{0};
   bool knows_services{false};
@@ -120,16 +120,17 @@ struct census {
   friend bool operator==(const census&, const census&) = default;
 };
 
-/// Notifies the agent whether the replica is stale, which the agent's node may not know. Needs `version_with_standing`.
+/// Tells the agent whether the replica is stale, which the agent cannot always detect itself. It exists since the
+/// protocol version `version_with_standing`.
 struct standing {
-  bool is_outdated{false};  ///< see `replication::replica::is_outdated`
+  bool is_outdated{false};  ///< the replica knows that it may be missing changes
 };
 
 struct attendance {
   /// The XOR of the name hashes of all agents that the replica considers alive. So the XOR of two replicas' digests
   /// does not change when both gain or lose the same agent.
   std::uint64_t digest{0};
-  bool is_cut_off{false};  ///< see `directory::is_cut_off`
+  bool is_cut_off{false};  ///< the replica is probably partitioned from the other machines
 
   friend bool operator==(const attendance&, const attendance&) = default;
 };
@@ -138,7 +139,7 @@ struct roll {
   std::vector<std::string> heard{};
 };
 
-// --- From a source to its agents ---
+// --- From a replica to the agents that read from it ---
 
 struct grid_facts {
   bool knows_master{false};
@@ -209,7 +210,7 @@ struct stamped_update {
 /// change, and may come from any replica.
 struct testimony {
   machine_stamp stamp{};
-  topic_update update{};  ///< its topic is unused
+  topic_update update{};  ///< the machine's host and instances; `update.topic` is unused
 };
 
 struct http_header {
@@ -228,7 +229,7 @@ struct http_answer {
 using to_agent = std::variant<rejection, census, grid_facts, outline_update, topic_update, sync_mark, http_answer,
                               attendance, roll, stamped_update, testimony, standing>;
 
-// --- From an agent to its next process ---
+// --- What an agent saves on disk for its next start ---
 
 struct stored_knowledge {
   std::int64_t saved_at_ms{0};

@@ -50,7 +50,8 @@ void mirror::drop_unwanted(instant now) {
     topic_update no_hosts{topic, /*is_whole=*/true};
     if (!knows(all_hosts)) update_hosts(no_hosts, /*stamped=*/nullptr);
   }
-  // Keep a removed machine's stamp until the next call. By then, even a lagging replica has noticed the removal.
+  // Forget a removed machine's last version only in the second call after its removal. By then, even a lagging replica
+  // has noticed the removal.
   const auto unused_before = std::exchange(unused_stamps_, {});
   for (const auto all = stamps_; const auto& stamp : all) {
     const auto& machine = stamp.name;
@@ -83,11 +84,11 @@ subscribe mirror::subscribe_again() {
   return out;
 }
 
-// --- Updates from the source ---
+// --- Updates from the replica that the agent reads from ---
 
 void mirror::handle(const outline_update& update) {
   has_current_outlines_ |= update.is_whole;
-  if (!has_current_outlines_) return;  // this update belongs to an earlier subscription at the same replica
+  if (!has_current_outlines_) return;  // ignore a late update from an earlier subscription at this replica
   const auto claims_before = view().claims.names;
   std::set<std::string> gone{update.removed.begin(), update.removed.end()};
   if (update.is_whole) {
@@ -141,8 +142,8 @@ void mirror::check_stamp(const machine_stamp& told) {
   if (told.name == own_.name() || doubts_.contains(told.name)) return;
   const auto* shown = stamps_.get(told.name);
   if (shown != nullptr && (told.version < shown->version || told.hearing < shown->hearing)) return doubt(told.name);
-  // A new machine that is not responding is put in doubt only after this update has been applied. Its instances then
-  // appear as critical, rather than not at all, while the other replicas are queried.
+  // Start verifying a new, unresponsive machine only after this update has been applied. Its instances then appear as
+  // critical, rather than not at all, while the other replicas are queried.
   if (shown == nullptr && told.hearing != hearing::heard) new_doubts_.insert(told.name);
   stamps_.put(told.name, told);
   unused_stamps_.erase(told.name);
@@ -197,7 +198,7 @@ void mirror::update_hosts(topic_update& update, const std::set<std::string_view>
   }
 }
 
-// --- Machines in doubt ---
+// --- Machines whose state is being verified with other replicas ---
 
 void mirror::doubt(const std::string& machine) {
   if (in_lower_case(machine) != in_lower_case(own_.name())) doubts_.insert(machine);
@@ -210,8 +211,8 @@ bool mirror::show(const machine_picture& picture, bool is_from_source) {
   for (const auto& [at, one] : picture.instances) {
     // Skip unsubscribed topics, because `settle` would remove them again.
     if (is_from_source && !knows(at.first)) continue;
-    // Only the source may replace an instance of another machine, because replicas may briefly disagree about where a
-    // server is deployed.
+    // Let only the replica that the agent reads from move an instance here from another machine, because replicas may
+    // briefly disagree about where a server is deployed.
     const auto* shown = view().find(at);
     const bool is_free = is_from_source || shown == nullptr || shown->machine() == machine;
     if (is_free) put(at, one);

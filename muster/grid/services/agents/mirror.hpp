@@ -21,8 +21,9 @@ struct machine_picture {
   std::map<services::place, services::instance> instances{};
 };
 
-/// An agent's copy of the part of the view that its callers have asked for. It has its own indices, which change only
-/// when the content does, so a watcher does not notice a new source. Sans-IO, and owned by one strand.
+/// An agent's copy of the services that its callers have asked for, fed by one replica, the *source*. Its version
+/// numbers (indices) change only when the content does, so a switch to another source wakes no blocking query. Sans-IO,
+/// and owned by one strand.
 ///
 /// A machine is *in doubt* once the source reports it as unresponsive, or reports an older state than the mirror has.
 /// The mirror then ignores the source's topic updates about that machine, until `inquiries` has verified its state with
@@ -36,7 +37,7 @@ class mirror {
   mirror(const mirror&) = delete;
   mirror& operator=(const mirror&) = delete;
 
-  /// Loads saved knowledge. Call it before any other function.
+  /// Loads the service data that the agent's previous process has saved. Call it before any other function.
   void restore(stored_knowledge stored, instant now);
   void handle_want(const std::string& topic, instant now);
   void handle(const outline_update& update);
@@ -46,27 +47,31 @@ class mirror {
   void handle(topic_update update);
   void drop_unwanted(instant now);
 
-  /// Returns the subscription for a new source. The current data stays until that source has replaced it.
+  /// Returns the `subscribe` message to send when the agent switches to another replica. The current data stays until
+  /// that replica has replaced it.
   [[nodiscard]] subscribe subscribe_again();
-  /// Takes the subscription changes that have not been sent to the source yet.
+  /// Returns and clears the subscription changes that have not been sent to the replica yet.
   [[nodiscard]] change_topics poll_topic_changes() { return std::exchange(topic_changes_, {}); }
 
   void doubt(const std::string& machine);
   [[nodiscard]] const std::set<std::string, std::less<>>& doubts() const noexcept { return doubts_; }
-  /// Puts one replica's report about a machine in doubt into the view. A witness's report includes the instances of
-  /// unsubscribed topics. Returns false if an instance was skipped because the view still lists it on another machine.
+  /// Puts one replica's report about a machine whose state is being verified into the view. If `is_from_source`, only
+  /// the instances of subscribed services are added; otherwise all are. Returns false if an instance was skipped
+  /// because the view still lists it on another machine.
   bool show(const machine_picture& picture, bool is_from_source);
-  /// Keeps the instances of a machine that is in doubt, and makes them critical.
+  /// Marks the instances of an unresponsive machine as critical, without removing them. The machine's state must be
+  /// under verification.
   void show_as_silent(const std::string& machine);
-  /// Ends the verification of a machine, so that the source's updates about it apply again. The last call of `show`
-  /// must have passed the source's report.
+  /// Ends the verification of a machine's state, so that regular topic updates about it apply again. First call `show`
+  /// with the report of the replica that sends those updates (`is_from_source`).
   void settle(const std::string& machine);
 
   [[nodiscard]] own_instances& own() noexcept { return own_; }
   [[nodiscard]] const services::view& view() const noexcept { return editor_.current(); }
   /// The set of topics for which the view has all instances. Only the map's keys are used.
   [[nodiscard]] const catalog::named_map<bool>& known_topics() const noexcept { return known_; }
-  /// Whether the source has sent the outlines and all topics.
+  /// Whether the replica from which the agent reads has sent the list of services and the full state of all subscribed
+  /// topics.
   [[nodiscard]] bool is_current() const;
   /// For each other agent, the liveness and version of the newest state that has been in the view.
   [[nodiscard]] const catalog::named_map<machine_stamp>& stamps() const noexcept { return stamps_; }
@@ -74,17 +79,18 @@ class mirror {
  private:
   struct topic_state {
     instant wanted_at{};
-    bool is_current{false};  ///< the current source has sent the topic's full state
+    bool is_current{false};  ///< the replica now in use has sent the topic's full state
   };
 
   void set_outline(std::string_view name, const services::outline* next);
-  /// Whether to apply an update: its topic must be subscribed, and the current source must have sent the topic's full
-  /// state.
+  /// Whether to apply an update: its topic must be subscribed, and the replica now in use must have sent the topic's
+  /// full state.
   [[nodiscard]] bool accepts(const topic_update& update);
   void check_stamp(const machine_stamp& told);
   void apply(topic_update update, const std::set<std::string_view>* stamped);
-  /// Whether to accept the update's data about `machine`. If a known machine is missing from `stamped`, the source no
-  /// longer knows it, and it is put in doubt.
+  /// Whether to apply an update's data about `machine`; false while that machine's state is being verified with other
+  /// replicas. `stamped` lists the update's machines that its sender knows. If a machine known here is not among them,
+  /// its verification starts.
   [[nodiscard]] bool accepts_machine(std::string_view machine, const std::set<std::string_view>* stamped);
   void update_hosts(topic_update& update, const std::set<std::string_view>* stamped);
   void put(const services::place& at, services::instance one);
@@ -100,10 +106,11 @@ class mirror {
   change_topics topic_changes_;
   bool has_current_outlines_{false};
   catalog::named_map<machine_stamp> stamps_;
-  /// The machines that had a stamp but were not in the view at the last `drop_unwanted`.
+  /// The machines in `stamps_` that the view no longer contained at the last `drop_unwanted`. The next call erases
+  /// their entries if that is still so.
   std::set<std::string> unused_stamps_;
   std::set<std::string, std::less<>> doubts_;
-  std::set<std::string> new_doubts_;  ///< the machines that are in doubt after the current update
+  std::set<std::string> new_doubts_;  ///< the machines to verify once the current update is applied
 };
 
 }  // namespace muster::agents

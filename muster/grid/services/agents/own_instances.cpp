@@ -99,8 +99,8 @@ void own_instances::show_told(const services::place& at, const services::instanc
     moved.instance.address = own_.host->address;
     one.record = std::make_shared<const catalog::registration>(std::move(moved));
   }
-  // If the replica is in contact with this machine, keep its verdict for an instance that is not passing. The replica
-  // knows the reason, and whether the instance can be started on demand.
+  // If the replica is in contact with this machine, keep the health status that it reports for an instance that is not
+  // passing. The replica knows the reason, and whether the instance can be started on demand.
   const bool is_informed = has_source_ && is_shown_as_heard(told.host.get());
   const auto found = servers_.find(told.server);
   if (found != servers_.end() && (!is_informed || told.verdict.status == health::passing)) {
@@ -111,7 +111,8 @@ void own_instances::show_told(const services::place& at, const services::instanc
     auto judged = status;
     judged.condition.awaits_check &= (shown != nullptr ? *shown : told).verdict.status != health::passing;
     one = as_reported(std::move(one), judged);
-    // The replica will soon send its own verdict, so callers should wait for it.
+    // Make lookups wait for an instance that has just stopped passing, because the replica will soon report whether it
+    // can be started.
     one.verdict.can_wake = is_informed && one.verdict.status != health::passing;
   } else if (told.source == services::source::replicas) {
     one.verdict = {};

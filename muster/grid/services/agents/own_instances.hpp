@@ -23,12 +23,11 @@ class own_instances {
   void handle_local(const catalog::hosted& local);
   /// Call it when the reserved service names have changed. It hides or shows the registered instances accordingly.
   void handle_claims() { show_registered(/*before=*/nullptr); }
-  /// Adds an instance that the source lists on this machine. Ignores registered instances, which the agent knows
-  /// itself.
+  /// Adds an instance that a replica lists on this machine. Ignores registered instances, which the agent knows itself.
   void handle_told(const services::place& at, services::instance told);
   void handle_untold(const services::place& at);
-  /// Removes an instance that the source does not list. If the source is stale, the instance stays as long as its
-  /// server is installed on this node.
+  /// Removes an instance that the agent's replica no longer lists. If that replica is stale, the instance stays as long
+  /// as its server is installed on this node.
   void handle_missing(const services::place& at);
   void handle_server(const node_protocol::server_status& status);
   void handle_source(bool has_source, bool is_outdated);
@@ -45,7 +44,7 @@ class own_instances {
   std::shared_ptr<const catalog::host> local_host_;
   std::map<services::place, services::instance> told_;
   std::map<std::string, node_protocol::server_status> servers_;  ///< by id
-  std::set<services::place> missing_;                            ///< the part of `told_` that an outdated source lacks
+  std::set<services::place> missing_;  ///< the instances in `told_` that a stale replica does not list
   bool has_source_{false};
   bool is_source_outdated_{false};
 };

@@ -23,7 +23,7 @@ struct presence_change {
 /// Maps the name of each lost agent to the wall-clock time, in ms, at which it was lost.
 using lost_agents = catalog::named_map<std::int64_t>;
 
-/// What a replica tells the other replicas about its roster.
+/// What a replica tells the other replicas about the agents that it has lost or forgotten.
 struct roster_summary {
   static constexpr std::size_t names_max = 64;
 
@@ -40,7 +40,8 @@ struct roster_summary {
 /// strand. All times are wall-clock times.
 class roster {
  public:
-  /// `stored` is an earlier result of `encode`. Anything else gives an empty roster.
+  /// Restores the list of agents from `stored`, an earlier result of `encode`. If `stored` is empty or invalid, the
+  /// list starts empty.
   roster(duration forget_after, byte_view stored, std::int64_t now_ms);
 
   void handle(const presence_change& change, std::int64_t now_ms);

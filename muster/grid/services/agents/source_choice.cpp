@@ -9,9 +9,9 @@
 namespace muster::agents {
 namespace {
 
-/// How long a replica that has reconnected may not be the source. Right after a partition, it still considers the other
-/// agents dead. They reconnect within a second or two, so each rise of the replica's agent count extends this
-/// probation.
+/// How long the agent avoids reading from a replica that has reconnected. Right after a partition, such a replica still
+/// considers the other agents dead. They reconnect within a second or two, so the wait restarts whenever the replica's
+/// agent count rises.
 constexpr duration probation = std::chrono::seconds{2};
 constexpr duration probation_max = std::chrono::seconds{5};
 /// How long another replica must be better before the agent switches to it. Replicas notice an agent's failure at
@@ -44,7 +44,7 @@ void source_choice::handle_responsive(link_id link, instant now) {
 void source_choice::begin_probation(link_id link, instant now) {
   auto& one = replicas_.at(link);
   one.returned_at = now;
-  if (!has_had_source_) return;  // no probation for the first source: any data is better than none
+  if (!has_had_source_) return;  // use the very first replica without delay: any data is better than none
   one.trusted_from = now + probation;
   if (source_ == link) source_.reset();
 }
@@ -52,7 +52,7 @@ void source_choice::begin_probation(link_id link, instant now) {
 void source_choice::handle_census(link_id link, const census& counted, instant now) {
   auto& one = replicas_.at(link);
   if (!counted.knows_services) {
-    one.trusted_from = {};  // no probation: the replica has just started, and waits for the agents anyway
+    one.trusted_from = {};  // no extra delay: a starting replica waits for the agents itself
   } else if (now < one.trusted_from && counted.agents_heard > one.counted.agents_heard) {
     one.trusted_from = std::min(now + probation, one.returned_at + probation_max);
   }
@@ -87,8 +87,8 @@ bool source_choice::advance(instant now) {
   }
   is_source_heard_ = has_choice;
   MUSTER_INVARIANT(!is_source_heard_ || source_, "an agent that has a choice has a source");
-  // Once another machine has connected to the agent's own replica, stop assuming a partition. If that replica was
-  // already the source, wait a little, because the machines reconnect one by one.
+  // Once another machine has connected to the agent's own replica, stop assuming a partition. If the agent was already
+  // reading from that replica, do so after a short delay, because the machines reconnect one by one.
   const bool is_own_in_company = is_source_own() && replicas_.at(*source_).counted.agents_heard > 1;
   if (is_own_in_company && is_source_doubted()) {
     lone_doubt_ends_at_ = std::min(lone_doubt_ends_at_, switches ? now : now + probation_max);

@@ -23,7 +23,8 @@ class source_choice {
   /// Treats the agent's own replica as partitioned until another machine connects to it, or until `end`. A replica that
   /// has just started cannot detect a partition itself.
   void doubt_lone_replica(instant end) { lone_doubt_ends_at_ = end; }
-  /// `can_testify` means that the replica's protocol version is at least `version_with_witnesses`.
+  /// Adds a replica whose session has opened. `can_testify` means that it is new enough (`version_with_witnesses`) to
+  /// answer queries about single machines.
   void handle_opened(link_id link, const std::string& replica_name, bool can_testify, instant now);
   // The agent's node decides which replicas are silent or stale, and reports that through the next three functions.
   void handle_silent(link_id link, instant now);
@@ -36,7 +37,7 @@ class source_choice {
   /// The agent has failed to decode a message, so it cannot read from this replica any more.
   void handle_unreadable(link_id link) { replicas_.at(link).is_readable = false; }
   void handle_closed(link_id link, instant now);
-  /// Chooses the source anew. Returns whether it has changed.
+  /// Chooses the replica to read from. Returns true if the choice has changed.
   bool advance(instant now);
 
   [[nodiscard]] bool has(link_id link) const { return replicas_.contains(link); }
@@ -44,25 +45,27 @@ class source_choice {
   [[nodiscard]] bool is_heard(link_id link) const;
   [[nodiscard]] std::vector<link_id> links() const;
   [[nodiscard]] bool can_testify(link_id link) const { return replicas_.at(link).can_testify; }
-  /// Returns the *witnesses*: the replicas that could be the source and are new enough to answer inquiries about
-  /// machines. Each value is the replica's `attendance::digest`.
+  /// Returns the *witnesses*: the replicas that are fit to read from, and new enough to answer queries about single
+  /// machines. Each value is the hash of that replica's list of live agents.
   [[nodiscard]] std::map<link_id, std::uint64_t> witnesses(instant now) const;
-  /// Whether another replica may soon become a witness, because it is starting or has just returned. Always false once
-  /// the source is no longer new: if an established source lacks a machine, it has seen that machine leave.
+  /// Whether to wait for a second opinion about a missing machine from a replica that is starting or reconnecting.
+  /// Always false once the agent has read from its current replica for a while: if that replica lacks a machine, it has
+  /// seen the machine leave.
   [[nodiscard]] bool awaits_witness(instant now) const;
-  /// The time until which more witnesses are likely to appear, because a replica responds but cannot serve yet, or
-  /// sessions are just opening.
+  /// Returns the time until which more replicas are likely to become available for verifying a machine's state, because
+  /// a replica responds but cannot serve yet, or sessions are just opening.
   [[nodiscard]] instant witnesses_due_at(instant now) const;
-  /// The current source. An unresponsive source is kept while there is no alternative. When it responds again, it
-  /// competes with the other replicas as if it were new.
+  /// The replica from which the agent reads. An unresponsive one is kept while there is no alternative. When it
+  /// responds again, it competes with the other replicas as if it were new.
   [[nodiscard]] std::optional<link_id> source() const noexcept { return source_; }
-  /// Whether the agent had a responding source at the last `advance`.
+  /// Whether the replica from which the agent reads was responding at the last `advance`.
   [[nodiscard]] bool is_source_heard() const noexcept { return is_source_heard_; }
   [[nodiscard]] bool is_grid_small() const { return source_ && replicas_.at(*source_).counted.is_small; }
   [[nodiscard]] bool is_source_cut_off() const {
     return is_source_doubted() || (source_ && replicas_.at(*source_).present.is_cut_off);
   }
-  /// Whether the source is the agent's own replica and is assumed to be partitioned; see `doubt_lone_replica`.
+  /// Whether the agent reads from its own replica, and assumes that it is partitioned because no other machine has
+  /// connected to it since the start.
   [[nodiscard]] bool is_source_doubted() const { return source_ && lone_doubt_ends_at_ != instant_never; }
   [[nodiscard]] bool is_source_outdated() const { return source_ && replicas_.at(*source_).is_outdated(); }
   [[nodiscard]] bool is_source_own() const { return source_ && replicas_.at(*source_).is_own; }
@@ -85,7 +88,7 @@ class source_choice {
     attendance present{};
     bool is_readable{true};
     instant returned_at{};
-    instant trusted_from{};  ///< the earliest time at which this replica may become the source
+    instant trusted_from{};  ///< the earliest time at which the agent may read from this replica
 
     [[nodiscard]] bool is_outdated() const { return lacks_changes || told.is_outdated; }
     [[nodiscard]] auto merit() const {
@@ -102,12 +105,12 @@ class source_choice {
   std::optional<link_id> source_;
   bool is_source_heard_{false};
   bool has_had_source_{false};
-  instant next_change_at_{instant_never};  ///< when a replica may begin or cease to serve
+  instant next_change_at_{instant_never};  ///< when the next timer expires that affects which replicas are usable
   instant lone_doubt_ends_at_{instant_never};
   instant source_is_new_until_{};
   instant may_return_until_{};  ///< until when the replica whose session closed last is expected back
   instant last_contact_;
-  instant switch_at_{instant_never};  ///< when to switch sources; set while another replica is better
+  instant switch_at_{instant_never};  ///< when to switch to a better replica; set only while there is one
 };
 
 }  // namespace muster::agents

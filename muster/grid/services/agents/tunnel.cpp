@@ -7,7 +7,8 @@ namespace muster::agents {
 namespace {
 
 constexpr std::size_t calls_max = 1024;
-/// How long a request waits for a source. A replica that has restarted first waits at least two seconds for its agents.
+/// How long a request waits for a replica to become available. It must cover a replica's restart, which includes at
+/// least two seconds of waiting for agents.
 constexpr duration source_wait_max = std::chrono::seconds{6};
 /// The delay before a retry after status 503. A replica that is shutting down rejects requests shortly before it closes
 /// its sessions, so an immediate retry would reach it again.
@@ -60,7 +61,8 @@ tunnel::ready tunnel::poll_ready(instant now) {
 bool tunnel::advance(call& open, instant now) {
   const auto id = open.request.id;
   if (open.sent_to) {
-    // Keep waiting while the replica that got the request responds, even if it is no longer the source.
+    // Keep waiting while the replica that got the request responds, even if the agent has since switched to another
+    // replica.
     if (replicas_.is_heard(*open.sent_to)) return true;
     cancel_at_replica(open);
     if (!std::exchange(open.may_repeat, false)) {

@@ -9,7 +9,8 @@
 
 namespace muster::agents {
 
-/// Forwards HTTP requests from an agent to its source. Sans-IO, and owned by one strand.
+/// Forwards HTTP requests from an agent to its *source*, the replica from which it reads. Sans-IO, and owned by one
+/// strand.
 ///
 /// For some seconds after the agent's start or its last contact, requests wait for a source. So a reload of either side
 /// fails no request. A `GET` is retried once if its replica is lost or answers with 503.
@@ -23,8 +24,8 @@ class tunnel {
   explicit tunnel(const source_choice& replicas) : replicas_{replicas} {}
 
   /// Starts forwarding a request. Its id must be unique and not 0. The call yields zero or more stream events, and then
-  /// one final answer unless it is cancelled. It fails with `unavailable` if there is no source, and with
-  /// `outcome_unknown` if the source is lost.
+  /// one final answer unless it is cancelled. It fails with `unavailable` if no replica is available, and with
+  /// `outcome_unknown` if the replica is lost before it answers.
   void handle_call(http_call request);
   void handle_cancel(std::uint64_t id);
   void handle_answer(link_id link, http_answer given, instant now);

@@ -260,7 +260,7 @@ std::string_view obstacle_of(const descriptor::adapter_entry& adapter, const cat
   const auto* node = grid.activity.nodes.find(adapter.node);
   if (node == nullptr || node->presence == node_presence::silent) return "is on a node that is down";
   const auto* server = grid.servers.find(adapter.server);
-  if (server == nullptr) return {};  // its node is about to report it
+  if (server == nullptr) return {};  // not a fault: the node will report the server soon
   const auto& status = server->status;
   if (!status.is_enabled) return "is disabled, or its node is drained";
   if (!status.condition.check_failure.empty()) return "fails its check";

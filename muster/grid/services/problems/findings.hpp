@@ -26,18 +26,18 @@ struct replica_view {
   bool lacks_master{false};
   std::string trouble{};
   std::string refusal{};               ///< why the master refuses a replica of this name
-  std::string dispute{};               ///< see `replication::disputes`
-  bool ignores_revocations{false};     ///< the grid has revocations, and this replica is too old for them
-  std::string undecided_tail{};        ///< see `replica_endpoints::undecided_tail`
+  std::string dispute{};               ///< describes an unresolved data conflict with this replica, if any
+  bool ignores_revocations{false};     ///< certificates have been revoked, but this replica is too old to reject them
+  std::string undecided_tail{};        ///< a file of diverged changes that an operator has yet to apply or discard
   std::string last_master{};           ///< the last known master, used if `lacks_master`; may be empty
   bool may_ignore_copy{false};         ///< the master runs on a copied database, and no slave follows it
   bool may_have_been_replaced{false};  ///< this master has restarted, and no slave has followed it since
   std::string lost_address{};          ///< an address that the machine no longer has; set only for the local replica
-  bool is_full{false};                 ///< see `replica_endpoints::full_slaves`
+  bool is_full{false};                 ///< this slave's disk or database is full
 };
 
-/// Whether the reporting replica still has its address. If not, it cannot tell whether missing machines are really
-/// gone.
+/// Whether the machine of the replica that reports the problems still has its IP address. If not, the replica cannot
+/// tell whether missing machines are really gone.
 enum class own_address : std::uint8_t { present, lost };
 
 [[nodiscard]] findings examine_replica(const replica_view& replica, own_address observer = own_address::present);

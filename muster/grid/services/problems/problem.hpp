@@ -65,7 +65,8 @@ struct finding {
   std::string message;  ///< one sentence with the cause
 };
 
-/// Something that needs an operator. A subject has at most one problem of each kind.
+/// A fault that needs an operator's attention. Each subject, such as a node or a server, has at most one problem of
+/// each kind.
 struct problem final : catalog::counted<problem> {
   problem(std::string in_key, finding found, std::string_view in_subject_type, std::string_view in_subject,
           std::int64_t in_since_ms)

@@ -45,7 +45,8 @@ std::vector<event> problem_tracker::update(observed_state next, std::int64_t wal
   for_each_changed(previous.grid.rivals, grid.rivals, add_node);
   for_each_changed(previous.lost_agents, state_.lost_agents, add_node);
   if (own_address_in(previous) != own_address_in(state_)) {
-    for_each_changed(agents::lost_agents{}, state_.lost_agents, add_node);  // the texts of their problems change
+    // Examine all lost agents again, because their problem texts depend on whether this replica has its address.
+    for_each_changed(agents::lost_agents{}, state_.lost_agents, add_node);
   }
   observation::for_each_difference(previous.services.hosts, state_.services.hosts,
                                    [&](const auto* before, const auto* after) {

@@ -17,10 +17,11 @@ inline constexpr std::string_view reload_marker = " rejected a reload:";
 /// Appends the last lines of a server's output to a message, after a marker.
 [[nodiscard]] std::string with_output(const std::string& message, std::string_view output);
 
-/// Returns the message without a server's output, and without a cause that follows a marker.
+/// Returns a failure message without the parts that may contain secrets: a server's output, and any cause that follows
+/// one of the `*_marker` texts.
 [[nodiscard]] std::string_view without_secrets(std::string_view message);
 
-/// Whether the message has a server's output, or a cause that follows a marker.
+/// Whether the message has a part that may contain secrets, such as a server's output.
 [[nodiscard]] inline bool has_details(std::string_view message) { return without_secrets(message) != message; }
 
 }  // namespace muster::problems
