@@ -104,13 +104,14 @@ class curl_client final : public http_client {
     }
     for (const auto& [name, value] : outgoing.headers) {
       if ((name + value).find_first_of("\r\n") == std::string::npos) continue;
-      return fail(errc::unavailable, "a header of the request contains a line break");
+      return fail(errc::unavailable, "the request was not sent, because one of its headers contains a line break");
     }
     // An open connection needs no DNS lookup, so first try without resolving the host.
     if (auto outcome = try_request(outgoing, {}, deadline)) return *std::move(outcome);
     const auto addresses = resolve(deadline);
     if (!addresses) return fail(errc::unavailable, "{}", addresses.error().message);
-    return try_request(outgoing, *addresses, deadline).value_or(fail(errc::unavailable, "the host has no address"));
+    return try_request(outgoing, *addresses, deadline)
+        .value_or(fail(errc::unavailable, "the host name resolves to no usable IP address"));
   }
 
   void interrupt() override {
@@ -201,7 +202,8 @@ class curl_client final : public http_client {
     }
     auto resolved = take_resolved();
     for (; !resolved; resolved = take_resolved()) {
-      if (!wait(deadline)) return fail(errc::unavailable, "the name servers do not answer");
+      if (!wait(deadline))
+        return fail(errc::unavailable, "the host name cannot be resolved, because the name servers do not answer");
     }
     resolver_.reset();
     if (auto& addresses = *resolved; addresses && !addresses->empty()) {
@@ -245,7 +247,9 @@ result<std::unique_ptr<http_client>> make_http_client(client_settings settings) 
 result<http_response> call_url(const http_call& call) {
   auto server = endpoint_of(call.url);
   // The message does not repeat the URL, which may contain a password.
-  if (!server) return fail(errc::invalid_argument, "a URL must be http://host:port/path or https://host:port/path");
+  if (!server)
+    return fail(errc::invalid_argument,
+                "the URL is invalid; it must be http://host:port/path or https://host:port/path, without credentials");
   const auto client =
       make_http_client({*std::move(server), call.tls, "the", call.response_bytes_max, errc::permission_denied});
   if (!client) return fail(client.error());

@@ -127,7 +127,8 @@ std::string explain_purpose(const verified_chain& chain, std::string_view side) 
 
 std::string remedy_for_distrust(const verified_chain& chain) {
   constexpr std::string_view caution =
-      "a trusted root admits the certificates of all CAs below it, so prefer a root that is used only for Muster";
+      "trusting a root also trusts every certificate from the CAs below it, so prefer a root that is used only for "
+      "Muster";
   const std::string& issuer = chain.entries.back().issuer;
   switch (chain.trust_error->code) {
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:

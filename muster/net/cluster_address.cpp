@@ -44,8 +44,10 @@ result<cluster_address> parse_cluster_address(std::string_view endpoints, std::s
     std::ranges::transform(host, host.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
     // Reject hosts that would make the canonical form impossible to parse.
     if (host.find_first_of("\"'\\ \t\r\n") != std::string::npos || host.starts_with('-')) {
-      return fail(errc::invalid_argument, "'{}' has a host with a quote, a backslash, a blank or a leading '-'",
-                  endpoints);
+      return fail(
+          errc::invalid_argument,
+          "'{}' has an invalid host; a host must not contain a quote, a backslash or a blank, or begin with '-'",
+          endpoints);
     }
     const std::string_view port = has_port ? std::string_view{endpoint.port} : default_port;
     if (!out.text.empty()) out.text += ':';

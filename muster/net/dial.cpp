@@ -30,7 +30,9 @@ class dialer : public std::enable_shared_from_this<dialer> {
     endpoint_failure_ = failure::wrong_peer;
     const config::endpoint_text& endpoint = endpoints_[endpoint_];
     if (is_websocket(endpoint.transport)) {
-      return handle_error({errc::unsupported, "ws and wss need Ice; link muster::runtime, not muster::actors"});
+      return handle_error(
+          {errc::unsupported,
+           "WebSocket endpoints (ws and wss) need Ice; link muster::runtime instead of muster::actors"});
     }
     context_->loop.resolve(*endpoint.host, [self = shared_from_this(),
                                             port = std::stoi(endpoint.port)](result<std::vector<std::string>> hosts) {

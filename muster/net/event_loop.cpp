@@ -108,7 +108,9 @@ void event_loop::resolve(const std::string& host, os::name_resolver::callback ca
   } catch (const std::runtime_error&) {
     // The resolver's thread did not start, so fall through to the error below.
   }
-  answer(fail(errc::limit_exceeded, "the host name '{}' cannot be resolved: too many lookups or threads", host));
+  answer(fail(errc::limit_exceeded,
+              "the host name '{}' cannot be resolved: too many lookups are pending, or no thread can be started",
+              host));
 }
 
 }  // namespace muster::net

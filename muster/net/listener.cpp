@@ -78,9 +78,10 @@ void listener::accept(int socket) {
   if (sockets_.empty()) return;
   auto accepted = accept_from(socket);
   if (!accepted) {
-    context_->log_failure(
-        "node_not_reached", address_, "this node cannot accept connections: " + accepted.error().message,
-        "other nodes cannot connect to this node; check this process's limit of open files (ulimit -n)");
+    context_->log_failure("node_not_reached", address_,
+                          "this node cannot accept connections: " + accepted.error().message,
+                          "this node failed to accept an incoming connection, and keeps trying; if other nodes cannot "
+                          "reach it, check its limit of open files (ulimit -n) and its memory");
     return context_->loop.after(accept_pause, again);
   }
   context_->loop.when_ready(socket, readiness::readable, again);

@@ -103,7 +103,8 @@ void tls_files::check() {
   } else if (!std::exchange(has_warned_, true)) {
     log_.write(event{severity::warning, "tls_files_refused"}
                    .with("used_by", name_of(use_))
-                   .with("message", "the previous files stay in use; " + taken.error().message));
+                   .with("message", "the changed TLS files were rejected, so the previous files stay in use; " +
+                                        taken.error().message));
   }
 }
 

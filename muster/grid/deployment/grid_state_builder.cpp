@@ -67,7 +67,8 @@ result<void> grid_state_builder::handle_report(const std::string& node, node_pro
     if (const auto previous = reporter.servers.erase(status.id)) remove_server(*previous);
     if (status.state == server_state::destroyed) continue;
     if (reporter.servers.size() >= shared_.settings.servers_max) {
-      return fail(errc::limit_exceeded, "the node reports more than {} servers, which is the limit",
+      return fail(errc::limit_exceeded,
+                  "the node was disconnected, because it reports more than {} servers; move some to other nodes",
                   shared_.settings.servers_max);
     }
     status.activation_timeout = clamp_timeout(status.activation_timeout);

@@ -72,12 +72,17 @@ result<void> node_sessions::check_hello(const node_protocol::hello& hello) const
         hello.oldest_version, hello.newest_version, replica, version_oldest, version_newest);
   }
   if (hello.facts.name.empty() || bytes_of(hello.facts) > facts_bytes_max) {
-    return fail(errc::invalid_argument, "a node needs a name, and its description may have at most {} bytes",
+    return fail(errc::invalid_argument,
+                "the node was rejected, because its name is empty, or its name and machine details exceed {} bytes; "
+                "check IceGrid.Node.Name",
                 facts_bytes_max);
   }
   if (!shared_.replica.is_serving) return fail(errc::unavailable, "replica '{}' is starting or stopping", replica);
   if (sessions_.size() >= shared_.settings.nodes_max && !sessions_.contains(hello.facts.name)) {
-    return fail(errc::limit_exceeded, "replica '{}' has reached its limit of {} nodes", replica, sessions_.size());
+    return fail(
+        errc::limit_exceeded,
+        "replica '{}' has reached its limit of {} nodes, and rejects this node; stop nodes that you no longer need",
+        replica, sessions_.size());
   }
   return {};
 }
@@ -116,7 +121,7 @@ std::optional<std::string> node_sessions::handle_traffic(node_protocol::link_id 
   const auto found = node_names_.find(link);
   auto* peer = found == node_names_.end() ? nullptr : &sessions_.at(found->second);
   if (peer == nullptr || peer->node.link != link) {
-    close_link(link, "it has no session");
+    close_link(link, "the node sent a message without an open session");
     return std::nullopt;
   }
   peer->last_heard = shared_.now;

@@ -199,7 +199,8 @@ void node::receive(link_id link, node_protocol::assignment& message) {
         event{severity::warning, "server_data_kept"}
             .with("server", id)
             .with("message",
-                  "the registry does not assign this server to this node; delete its directory if it is not needed"));
+                  "the registry does not assign this server to this node, so the node does not run it, but keeps its "
+                  "data; delete the server's directory if you no longer need that data"));
   }
   for (const auto& id : changed) {
     undecided_removals_.erase(id);

@@ -88,8 +88,9 @@ std::string process_run::delivery_failure(const shared_plan& desired, bool is_st
   if (cause.empty() && is_strict && !delivery.unconfirmed.empty()) {
     cause = "the server has not registered an Ice.Admin object";
   }
-  return cause.empty() ? cause
-                       : fmt::format("the changed properties were not delivered ({}); restart the server", cause);
+  return cause.empty()
+             ? cause
+             : fmt::format("the changed properties were not delivered ({}); restart the server to apply them", cause);
 }
 
 void process_run::handle(const call_done& done, const shared_plan& desired) {

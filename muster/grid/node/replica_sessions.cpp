@@ -121,10 +121,11 @@ void replica_sessions::handle(link_id link, const node_protocol::welcome& messag
   if (peer.version >= node_protocol::version_with_agents) {
     shared_.tell_agent({session_kind::opened, link, peer.name, /*content=*/{}, peer.version});
   } else if (shared_.settings.is_agent) {
-    shared_.effects.events.push_back(
-        event{severity::warning, "replica_too_old"}
-            .with("replica", peer.name)
-            .with("message", "the replica is too old to list the services of agents; upgrade it"));
+    shared_.effects.events.push_back(event{severity::warning, "replica_too_old"}
+                                         .with("replica", peer.name)
+                                         .with("message",
+                                               "the replica is too old to support agents, so it does not list this "
+                                               "agent's services; upgrade the replica"));
   }
   if (complained_about_.erase(peer.name) != 0) complain(/*text=*/{});
   handle_traffic(link);

@@ -39,7 +39,8 @@ server::server(const found_server& directory, context& shared)
   effects_.log(severity::warning, "server_left_over")
       .with("pid", directory.pid)
       .with("message",
-            "an earlier node process left this server running, and the node cannot adopt it, so it stops the process");
+            "this server's process was left running when the node restarted; the node cannot resume supervising the "
+            "process, and stops it");
   run_.emplace(effects_, /*plan=*/nullptr, timeout_or_default(directory.deactivation_timeout_s));
   run_->pid = directory.pid;
   run_->begin_deactivation();

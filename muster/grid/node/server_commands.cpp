@@ -39,8 +39,10 @@ void server::handle(const node_protocol::start_server& /*command*/, const caller
 
 void server::wait_for_start(start_waiter waiter) {
   if (state() == server_state::activation_timed_out) {
-    return shared_.answer(waiter.requester,
-                          fail(errc::timed_out, "the server's activation timed out; stop it to try again"));
+    return shared_.answer(
+        waiter.requester,
+        fail(errc::timed_out,
+             "the server's activation timed out; stop the server with `muster servers stop`, and then try again"));
   }
   if (!is_running()) is_start_requested_ = true;
   start_waiters_.push_back(std::move(waiter));
@@ -170,8 +172,8 @@ result<void> server::set_adapter(const node_protocol::register_adapter& command)
   if (!run_ && shared_.now < history_.late_registrations_until && !history_.adapters.contains(adapter->id)) {
     return fail(
         errc::not_found,
-        "the registration of adapter '{}' may come from the process that has just ended; to run server '{}' by "
-        "hand, wait {}",
+        "the registration of adapter '{}' was rejected, because it may come from the server's process that has just "
+        "exited; to run server '{}' by hand, wait {}",
         adapter->id, effects_.id,
         to_duration_text(std::chrono::ceil<std::chrono::seconds>(history_.late_registrations_until - shared_.now)));
   }
@@ -179,7 +181,10 @@ result<void> server::set_adapter(const node_protocol::register_adapter& command)
   if (is_active() && !registered_proxy.is_null() && registered_proxy != command.proxy &&
       !shared_.settings.allows_endpoints_override) {
     run_->registered.rival_exit_deadline = shared_.now + rival_exit_max;
-    return fail(errc::already_exists, "process {} has already registered adapter '{}'", run_->pid, adapter->id);
+    return fail(errc::already_exists,
+                "process {} has already registered adapter '{}' with other endpoints; check that the server is not "
+                "running twice",
+                run_->pid, adapter->id);
   }
   registered_proxy = command.proxy;
   std::erase_if(start_waiters_, [&](const start_waiter& waiter) {

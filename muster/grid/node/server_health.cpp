@@ -39,8 +39,8 @@ void server_health::describe(const std::optional<process_run>& run, node_protoco
   out.warning = run->checks.warning;
   if (!run->is_active() || !check_ || has_binding_check()) return;
   out.warning.text = fmt::format(
-      "it has not listened on $PORT ({}) yet, so it is assumed to be a worker and counts as passing; give --port if it "
-      "has a port of its own, or --check none if it needs none",
+      "it has not listened on $PORT ({}) yet, so it is assumed to be a worker and counts as passing; give --port if "
+      "the program listens on a fixed port, or --check none if it needs no port",
       listed_.number);
 }
 

@@ -194,7 +194,9 @@ void machine::note_wait_reason(const std::optional<obstacle>& found) {
   const auto name = shell_word(record_.applications.front());
   const auto resume = fmt::format("`muster app resume {} --allow-down`", name);
   wait_reason_ = found ? to_string(*found, resume)
-                       : "some of its servers are starting or on nodes that are down; skip those nodes with " + resume;
+                       : "some of its servers are still starting, or are on nodes that are down; to skip those nodes "
+                         "and accept a possible outage, run " +
+                             resume;
   if (direction_ == direction::forward) wait_reason_ += fmt::format("; `muster app undo {}` cancels the rollout", name);
 }
 

@@ -77,8 +77,8 @@ result<void> leave_out_down_nodes(record& progress, bool is_allowed, const grid_
       return fail(
           errc::conflict,
           "this {} cannot roll out one server at a time, because node '{}' of server '{}' is down; bring that node "
-          "back, or skip it with --allow-down{}, which also accepts that a service without another instance is down "
-          "while it restarts",
+          "back, or skip it with --allow-down{}; that option also accepts an outage while the last instance of a "
+          "service restarts",
           progress.is_restart() ? "restart" : "update", grid.server(step.server).target_node, step.server,
           progress.is_restart() ? "" : " (the node gets the update when it returns)");
     }

@@ -26,16 +26,20 @@ bool includes(const revocations& list, const revocations::value_type& entry) {
 result<void> check_entry(const revocations& list, const revocations::value_type& entry, std::int64_t now_ms) {
   const auto& [name, until_ms] = entry;
   if (name.empty() || name.size() > certified_name_bytes_max || has_control_character(name)) {
-    return fail(errc::invalid_argument, "the name in a certificate must have 1 to {} bytes, and no control character",
+    return fail(errc::invalid_argument,
+                "the name to revoke is invalid; it must have 1 to {} bytes, and no control character",
                 certified_name_bytes_max);
   }
   if (until_ms <= 0 || until_ms > now_ms + clock_lead_max.count()) {
-    return fail(errc::invalid_argument,
-                "the time of a revocation must be after 1970, and at most a day ahead; check the clocks");
+    return fail(
+        errc::invalid_argument,
+        "the revocation was rejected, because its time must be after 1970 and at most a day ahead; check the clocks");
   }
   if (list.size() < revocations_max || list.contains(name)) return {};
   return fail(errc::limit_exceeded,
-              "a grid can revoke at most {} names; replace its certificate authority (CA) instead", revocations_max);
+              "the revocation was rejected, because a grid can revoke at most {} names; replace the grid's certificate "
+              "authority (CA) instead",
+              revocations_max);
 }
 
 std::vector<std::string> merge(revocations& list, const revocations& offered, std::int64_t now_ms) {

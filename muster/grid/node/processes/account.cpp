@@ -99,7 +99,9 @@ result<std::optional<account>> account_for(const std::string& user, bool allows_
   }
   if (found->user == 0 && !allows_root) {
     return fail(errc::permission_denied,
-                "running as the user '{}' is allowed only with IceGrid.Node.AllowRunningServersAsRoot=1", found->name);
+                "the node does not run programs as the user '{}', who has root privileges; choose another user, or set "
+                "IceGrid.Node.AllowRunningServersAsRoot=1",
+                found->name);
   }
   if (!can_switch) return std::nullopt;
   return *std::move(found);

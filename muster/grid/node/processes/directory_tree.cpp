@@ -15,7 +15,9 @@ constexpr int tree_depth_max = 256;
 
 result<std::vector<std::string>> list_unless_too_deep(const directory& folder, int depth) {
   if (depth < tree_depth_max) return folder.names();
-  return fail(errc::limit_exceeded, "'{}' is more than {} directories deep", folder.path(), tree_depth_max);
+  return fail(errc::limit_exceeded,
+              "'{}' is more than {} directories deep, which is too deep for the node to delete it or change its owner",
+              folder.path(), tree_depth_max);
 }
 
 result<void> remove_entry(const directory& parent, const std::string& name, const std::atomic<bool>& is_cancelled,

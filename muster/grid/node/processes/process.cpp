@@ -28,7 +28,7 @@ result<process> process::open(const process_id& id) {
   auto opened = open(id.pid);
   if (!opened) return opened;
   if (const auto listed = read_process(id.pid); listed && listed->id() == id) return opened;
-  return fail(errc::not_found, "the process {} has ended", id.pid);
+  return fail(errc::not_found, "the process {} has exited", id.pid);
 }
 
 result<void> process::check_support() {
@@ -44,7 +44,9 @@ result<void> process::check_support() {
   if (version < std::pair{5, 3}) {
     cause = fmt::format("; the kernel is Linux {}, and a node needs 5.3 or later", system.release);
   } else if (errno_value == ENOSYS || errno_value == EPERM || errno_value == EACCES) {
-    cause = "; a seccomp filter forbids it, so update the container's run time or allow the call in SystemCallFilter";
+    cause =
+        "; a seccomp filter forbids this system call, so update the container runtime, or allow the call in systemd's "
+        "SystemCallFilter";
   }
   return fail(errc::unsupported, "cannot watch servers with {}: {}{}", self ? "pidfd_send_signal" : "pidfd_open",
               system_message(errno_value), cause);

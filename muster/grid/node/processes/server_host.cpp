@@ -298,7 +298,7 @@ class server_host::parts {
     const descriptor::server_plan& plan = *action.plan;
     MUSTER_INVARIANT(plan.id == server, "an action carries the plan of its own server");
     if (const auto* running = processes_.find(server)) {
-      return fail(errc::conflict, "the server's process {} is still running", running->watched().pid());
+      return fail(errc::conflict, "the server's previous process {} is still running", running->watched().pid());
     }
     if (auto checked = launcher_.check_open_file_limit(processes_.size()); !checked) return fail(checked.error());
     if (auto checked = check_fixed_port(plan); !checked) return fail(checked.error());

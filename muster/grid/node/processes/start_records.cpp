@@ -92,8 +92,8 @@ result<void> start_records::renew(const std::string& server, std::uint16_t& own)
     own = port;
     return {};
   }
-  return fail(errc::unavailable, "no port from {} to {} is free", first_chosen_port,
-              first_chosen_port + chosen_ports - 1);
+  return fail(errc::unavailable, "cannot choose a port for the server, because no port from {} to {} is free",
+              first_chosen_port, first_chosen_port + chosen_ports - 1);
 }
 
 void start_records::store(const std::string& server, const grid_node::start_facts& facts) {
