@@ -117,12 +117,13 @@ std::string origin_table::rejection_reason(const origin_record& origin, std::str
                        options_.registrations_per_origin_max);
   }
   if (total_count >= options_.registrations_max) {
-    return fmt::format("a registration of {} would exceed the limit of {} (registrations_max)", origin.id,
-                       options_.registrations_max);
+    return fmt::format(
+        "a registration of node {} would exceed the limit of {} registrations in the cluster (registrations_max)",
+        origin.id, options_.registrations_max);
   }
   if (registrations_.key_count() >= options_.keys_max && !registrations_.contains_key(key)) {
-    return fmt::format("a registration of {} would exceed the limit of {} keys (keys_max)", origin.id,
-                       options_.keys_max);
+    return fmt::format("a registration of node {} would exceed the limit of {} distinct keys in the cluster (keys_max)",
+                       origin.id, options_.keys_max);
   }
   return {};
 }

@@ -76,8 +76,8 @@ std::size_t replicator::state::own_count() const {
 result<void> replicator::state::reincarnate(incarnation next) {
   const incarnation above = std::max(self_.incarnation, highest_refused_own_incarnation_);
   if (next <= above) {
-    return fail(errc::invalid_argument, "the next incarnation of {} is {}; it must be above {}", self_.node, next,
-                above);
+    return fail(errc::invalid_argument, "node {} cannot rejoin with incarnation {}; it must be above {}", self_.node,
+                next, above);
   }
   finish_drop({self_.node, former_incarnation_});
   table_.retire(self_.node);
@@ -106,8 +106,8 @@ void replicator::state::handle_member_up(const origin_id& origin, instant now) {
     send(origin, forgotten{members_.highest_forgotten(origin.node)});
     refused_members_.insert_or_assign(origin.node, origin.incarnation);
     report(event_kind::forgotten_came_back, origin,
-           fmt::format("{} was announced as a member although it was removed earlier: this node tells it to rejoin "
-                       "with a new incarnation",
+           fmt::format("node {} is reported as a member although it was removed from the cluster earlier; this node "
+                       "tells it to rejoin with a new incarnation",
                        origin),
            now);
     return;
@@ -183,12 +183,11 @@ void replicator::state::handle_message(const origin_id& from, const message& con
     ++counters_.messages_dropped;
     if (members_.is_forgotten(from)) {
       send(from, forgotten{members_.highest_forgotten(from.node)});
-      report(
-          event_kind::forgotten_came_back, from,
-          fmt::format(
-              "{} sent a message although it was removed earlier: this node tells it to rejoin with a new incarnation",
-              from),
-          now);
+      report(event_kind::forgotten_came_back, from,
+             fmt::format("node {} sent a message although it was removed from the cluster earlier; this node drops the "
+                         "message, and tells the sender to rejoin with a new incarnation",
+                         from),
+             now);
     }
     return;
   }

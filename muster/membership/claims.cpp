@@ -49,7 +49,7 @@ participant::protocol::merge_result participant::protocol::merge_about_self(cons
   if (is_final(claim.state)) {
     if (phase_ != phase::leaving) {
       request_rejoin(self_->incarnation, /*invited_by=*/{},
-                     "other members have removed this process although it was alive");
+                     "other members have removed this process from the cluster although it was alive");
     }
     return {};
   }
@@ -75,7 +75,8 @@ participant::protocol::merge_result participant::protocol::merge_about_self(cons
 void participant::protocol::refute(std::uint32_t counter) {
   if (counter == std::numeric_limits<std::uint32_t>::max()) {
     request_rejoin(self_->incarnation, /*invited_by=*/{},
-                   "the refutation counter of this process has reached its maximum");
+                   "this process can no longer refute suspicions that it has failed, because its refutation counter "
+                   "has reached its maximum");
     return;
   }
   ++counters_.refutations;
@@ -196,8 +197,8 @@ bool participant::protocol::replace_holder(slot holder, const claim& successor) 
   }
   if (successor.name == self_->name && successor.address != self_->address) {
     out_.replaced = fmt::format(
-        "another process named '{}' has joined the cluster '{}' from {}, after this one at {}: names must be "
-        "unique; give one of the two another name",
+        "another process named '{}' has joined the cluster '{}' from {}, and replaces this one at {}; names must be "
+        "unique, so give one of the two another name",
         self_->name, options_.cluster, successor.address, self_->address);
     end();
     return true;
@@ -205,7 +206,8 @@ bool participant::protocol::replace_holder(slot holder, const claim& successor) 
   // Rejoin with a higher incarnation than the claimed one. The claim names our own address, so it must be about an
   // earlier process here, which got a higher incarnation because the clock was ahead.
   request_rejoin(successor.incarnation, /*invited_by=*/{},
-                 "other members remember a later incarnation at the address of this process");
+                 "other members remember a process at this address with a higher incarnation number, possibly because "
+                 "the clock was set back");
   return true;
 }
 

@@ -65,11 +65,10 @@ void participant::protocol::handle_removed_notice(const message& message, const 
       // Replace the member that has our name and a higher incarnation. This process has only just started, so that
       // member is most likely an earlier run of it, from before the clock was set back. If that member is still alive,
       // its peers notify it that it has been replaced.
-      request_rejoin(
-          notice.successor, notice.sender.address,
-          fmt::format("a process named '{}' at {} has a later incarnation, but this process has just started "
-                      "and replaces it",
-                      self_->name, notice.successor_address));
+      request_rejoin(notice.successor, notice.sender.address,
+                     fmt::format("this newly started process replaces the member '{}' at {}, which has the same name "
+                                 "and a higher incarnation number",
+                                 self_->name, notice.successor_address));
     } else if (notice.successor_name == self_->name && notice.successor_address != self_->address) {
       out_.replaced = fmt::format(
           "another process named '{}' is a member of the cluster '{}' at {} and is newer than this one at {}: names "
@@ -78,7 +77,8 @@ void participant::protocol::handle_removed_notice(const message& message, const 
       end();
     } else {
       request_rejoin(notice.successor, notice.sender.address,
-                     "other members remember a later incarnation of this process");
+                     "other members remember a process at this address with a higher incarnation number, possibly "
+                     "because the clock was set back");
     }
     return;
   }

@@ -333,7 +333,8 @@ result<body> get_body(byte_reader& in, kind message_kind) {
     case kind::records: return get_records(in);
     case kind::removed_notice: return get_removed_notice(in);
   }
-  return fail(errc::incompatible, "a membership message is of the unknown kind {}",
+  return fail(errc::incompatible,
+              "a membership message is of the unknown kind {}; its sender may run a newer version of Muster",
               static_cast<unsigned>(message_kind));
 }
 

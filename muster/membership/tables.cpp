@@ -168,7 +168,10 @@ void participant::protocol::handle_refused(const refused& answer) {
           supported_versions.max);
       break;
     case refusal::full:
-      out.message = fmt::format("the process at {} has reached its member limit: raise members_max there", out.address);
+      out.message = fmt::format(
+          "the process at {} rejected this node, because it has reached its member limit; raise "
+          "membership::options::members_max there",
+          out.address);
       break;
   }
   out_.refusals.push_back(std::move(out));

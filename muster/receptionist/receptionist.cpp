@@ -34,10 +34,11 @@ result<handle> existing_handle(const std::shared_ptr<shared_state>& state, const
                 system.name());
   }
   if (requested_directory != nullptr && !requested_directory->is_same(*state->directory)) {
-    return fail(errc::conflict,
-                "the receptionist of '{}' was started with another node of a cluster; pass the same cluster node to "
-                "each call of receptionist::start",
-                system.name());
+    return fail(
+        errc::conflict,
+        "the receptionist of '{}' is already running with a different cluster node; pass the same cluster node to "
+        "each call of receptionist::start",
+        system.name());
   }
   return handle{state, target};
 }

@@ -187,8 +187,8 @@ void receptionist_actor::finish_update(context& self, const directory_update& up
                    .with("path", rejected.registration.entry.path)
                    .with("cause", rejected.reason)
                    .with("message",
-                         "the cluster node rejected a registration, so the actor is no longer listed; fix the cause, "
-                         "and register it again"));
+                         "the cluster node rejected a registration, so the actor is no longer listed; fix the problem "
+                         "that the field `cause` describes, and register the actor again"));
   }
   // Restore the local registrations after a rejoin, unless an earlier `register_` has already called `reopen` and so
   // cleared `closed_reason_`. A second `reopen` would lose the removals that are not committed yet.

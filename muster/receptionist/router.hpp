@@ -249,7 +249,9 @@ class router {
   /// the routees and passes the rest to a built-in strategy.
   [[nodiscard]] static std::size_t count_of(std::span<const actor_ref<T>> refs) {
     if (!refs.empty()) return refs.size();
-    throw refused{{errc::invalid_argument, "a routing strategy needs at least one actor to choose from"}};
+    throw refused{
+        {errc::invalid_argument,
+         "a routing strategy was called with an empty list of actors; pass it at least one actor to choose from"}};
   }
 
   /// Marks a strategy that treats all actors as interchangeable, such as round robin.

@@ -32,14 +32,15 @@ void row_resolver::note_mismatch(const gossip::shared_text& key, std::string_vie
   mismatches_.fetch_add(1, std::memory_order_relaxed);
   // Log the first actor that has this wrong type. Further actors of that type are left out of listings too, but are not
   // logged.
-  system_->write(event{severity::error, "service_type_differs"}
-                     .with("key", key)
-                     .with("asked_for", requested_type)
-                     .with("registered", registration.type)
-                     .with("first_left_out", address_of(registration))
-                     .with("message",
-                           "listings omit the actors that are registered under this key with another message type; use "
-                           "one named type for each key"));
+  system_->write(
+      event{severity::error, "service_type_differs"}
+          .with("key", key)
+          .with("asked_for", requested_type)
+          .with("registered", registration.type)
+          .with("first_left_out", address_of(registration))
+          .with("message",
+                "a listing omits actors, because they are registered under this key with a different message type than "
+                "the requested one; use only one type for each key, and give it a `message_name`"));
 }
 
 }  // namespace muster::receptionist

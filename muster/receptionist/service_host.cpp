@@ -23,7 +23,8 @@ void service_host::begin_turns_at(std::uint32_t first_turn) const noexcept {
 
 void service_host::check_may_offer(const any_key& key) const {
   if (!receptionist_.is_guest()) return;
-  throw refused{{errc::unsupported, fmt::format("a guest cannot offer '{}'; only a member can", key.id())}};
+  throw refused{
+      {errc::unsupported, fmt::format("a guest cannot offer the service '{}'; only a cluster member can", key.id())}};
 }
 
 spawn_options service_host::with_restarts(spawn_options options, bool can_restart) {

@@ -50,7 +50,8 @@ class service_host {
   /// Registers an existing local actor under `key` until the actor stops. Throws `refused` if the node is a guest.
   template <typename T, typename M>
   actor_ref<T> offer(const service_key<T>& key, actor_ref<M> actor) const {
-    static_assert(actor_kernel::accepts_message<M, T>, "the actor must accept every message of the key");
+    static_assert(actor_kernel::accepts_message<M, T>,
+                  "the offered actor must accept the message type of the service key");
     check_may_offer(key);
     receptionist_.tell(muster::receptionist::register_{key, actor}.while_alive());
     return actor;

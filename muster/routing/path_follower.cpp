@@ -120,7 +120,8 @@ path_follower::path_follower(actor_system& system, const std::shared_ptr<cluster
   if (cluster_node == nullptr) {
     throw refused{
         {errc::invalid_argument,
-         fmt::format("the router to {} was given a null cluster node; pass the node from cluster::join", path_)}};
+         fmt::format("the router for the path {} was given a null cluster node; pass the node from cluster::join",
+                     path_)}};
   }
   const auto members = cluster_node->members();
   *is_gathering_ = members->view == cluster::view_state::gathering;

@@ -35,7 +35,8 @@ class topic {
         id_{std::string{name}, message_name<T>},
         topics_{routing::local_topics::for_receptionist(services)} {
     message::require_sendable<T>();
-    static_assert(named_message<T>, "the type of a topic needs a muster::message_name, even if it is a variant");
+    static_assert(named_message<T>,
+                  "the message type of a topic needs a muster::message_name, even if it is a variant");
   }
 
   /// Sends the message to every node with subscribers, and returns the number of nodes to which it was sent. If a
@@ -53,7 +54,10 @@ class topic {
   /// Like `publish`, but if `has_room` is false, it sends nothing and fails with `limit_exceeded`, so the call is safe
   /// to retry. It also fails if there are nodes with subscribers, but none has accepted the message.
   [[nodiscard]] result<std::size_t> try_publish(const T& content) const {
-    if (!has_room()) return fail(errc::limit_exceeded, "a queue of the topic '{}' is full; try again later", name());
+    if (!has_room()) {
+      return fail(errc::limit_exceeded,
+                  "the message was not published, because a queue of the topic '{}' is full; try again later", name());
+    }
     if (const auto count = try_publish_early(content)) return *count;
     std::size_t count = 0;
     result<void> outcome;
