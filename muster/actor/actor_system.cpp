@@ -15,13 +15,14 @@ std::shared_ptr<actor_kernel::kernel_state> make_kernel(actor_system& owner, std
     throw refused{std::move(checked).error()};
   }
   if (options.runs_on == nullptr) {
-    throw refused{{errc::invalid_argument, fmt::format("the actor system '{}' has no executor; set runs_on", name)}};
+    throw refused{{errc::invalid_argument,
+                   fmt::format("the actor system '{}' has no executor; set actor_system_options::runs_on", name)}};
   }
   if (options.batch_max == 0 || options.dead_letter_window <= duration{0} || options.shutdown_timeout < duration{0}) {
-    throw refused{{errc::invalid_argument,
-                   fmt::format("the actor system '{}' needs a batch_max of at least 1, a dead_letter_window above 0 "
-                               "and a shutdown_timeout of 0 or more",
-                               name)}};
+    throw refused{
+        {errc::invalid_argument, fmt::format("the actor system '{}' has an invalid option: batch_max must be at least "
+                                             "1, dead_letter_window above 0, and shutdown_timeout 0 or more",
+                                             name)}};
   }
   actor_kernel::kernel_state::options kernel_options;
   kernel_options.node = options.node;
@@ -84,7 +85,8 @@ result<void> actor_system::shutdown(any_duration timeout) { return kernel_->shut
 result<actor_kernel::endpoint_ptr> actor_system::find_on_this_node(const actor_address& address) const {
   if (auto* const receiver = actor_kernel::decoding_scope::receiver_at(address)) return receiver;
   if (address.node != kernel_->node()) {
-    return fail(errc::invalid_argument, "{} is not an address on this node, '{}'", address, kernel_->node().name);
+    return fail(errc::invalid_argument, "cannot resolve {}: the address does not belong to this node ('{}')", address,
+                kernel_->node().name);
   }
   return kernel_->find(address.path, address.incarnation);
 }

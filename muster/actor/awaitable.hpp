@@ -68,7 +68,10 @@ class [[nodiscard]] awaitable {
   [[nodiscard]] T* operator->() const { return std::addressof(**this); }
   /// The error with which the work failed. Throws `refused` if the work has succeeded.
   [[nodiscard]] const muster::error& error() const {
-    if (outcome()) throw refused{{errc::invalid_argument, "error() was called on work that has succeeded"}};
+    if (outcome()) {
+      throw refused{{errc::invalid_argument,
+                     "error() was called on an awaitable that has succeeded; check it for failure first"}};
+    }
     return outcome().error();
   }
 

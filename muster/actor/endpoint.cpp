@@ -42,7 +42,7 @@ std::string cause_of(tell_outcome outcome, const endpoint& to) {
 
 error full_mailbox_error(const endpoint& to) {
   return {errc::limit_exceeded,
-          fmt::format("the queue of messages for {} is full ({}); try again later", to.address(),
+          fmt::format("the queue of messages for {} is full (limited by {}); try again later", to.address(),
                       to.stands_for_key() ? "mailbox.capacity, waiting_max or waiting_bytes_max" : "mailbox.capacity"),
           /*has_reached_no_handler=*/true};
 }

@@ -18,7 +18,8 @@ void answer_with_error(const cell& handler_cell, const any_ref& reply_to, const 
   handler_cell.write(event{severity::warning, "error_not_delivered"}
                          .with("actor", handler_cell.path())
                          .with("to", reply_to)
-                         .with("message", "the handler returned an error, but no ask waits for it: " + cause.message));
+                         .with("message", cause.message)
+                         .with("why", "the handler returned this error, but no ask waits for it"));
 }
 
 void answer_with_exception(const cell& handler_cell, const any_ref& reply_to, const std::exception_ptr& exception) {

@@ -136,8 +136,8 @@ constexpr bool check_handler() {
     }(std::type_identity<A>{});
   } else if constexpr (!handler_for<Handler, M, A>) {
     static_assert(handler_for<Handler, M, A>,
-                  "a message type (the A above) has no handler: an actor needs a public receive(self, message) or "
-                  "receive(message) for each, and a function must take (auto& self, message) or (message)");
+                  "a message type (template argument A) has no handler: an actor needs a public receive(self, message) "
+                  "or receive(message) for each type, and a function must take (auto& self, message) or (message)");
     return false;
   } else if constexpr (askable<A>) {
     using returned = returned_by<Handler, M, A>;
@@ -149,7 +149,9 @@ constexpr bool check_handler() {
   } else {
     using returned = returned_by<Handler, M, A>;
     constexpr bool is_right = std::is_void_v<returned> || std::is_same_v<returned, awaitable<void>>;
-    static_assert(is_right, "the handler returns a value, but its message names no reply: add using reply = TYPE;");
+    static_assert(is_right,
+                  "the handler returns a value, but its message declares no reply type: add using reply = TYPE; to the "
+                  "message's struct");
     return is_right;
   }
 }

@@ -168,16 +168,14 @@ TEST_F(a_handler, takes_a_message_that_is_called_reply) {
 TEST_F(a_handler, logs_the_error_for_a_request_that_was_only_told) {
   env_.system.spawn<account>("").tell(withdraw{1});
   env_.run();
-  EXPECT_EQ(env_.log.values("error_not_delivered", "message"),
-            std::vector<std::string>{"the handler returned an error, but no ask waits for it: only 0"});
+  EXPECT_EQ(env_.log.values("error_not_delivered", "message"), std::vector<std::string>{"only 0"});
 }
 
 TEST_F(a_handler, logs_an_error_that_its_reply_to_cannot_take) {
   const testing::probe<int> asker{env_.system};
   env_.system.spawn<account>("", -1).tell(old_query{asker.ref()});
   env_.run();
-  EXPECT_EQ(env_.log.values("error_not_delivered", "message"),
-            std::vector<std::string>{"the handler returned an error, but no ask waits for it: in debt"});
+  EXPECT_EQ(env_.log.values("error_not_delivered", "message"), std::vector<std::string>{"in debt"});
 }
 
 TEST_F(a_handler, gets_terminated_as_a_message_or_by_its_hook) {

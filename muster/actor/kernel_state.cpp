@@ -114,12 +114,10 @@ void kernel_state::handle_unreachable(const actor_node& unreachable_node) {
 }
 
 void kernel_state::handle_unreadable(std::string_view key_path, std::string_view request_name) {
-  fail_asks(
-      [&](const pending_ask& pending) { return pending.asks_key(key_path, request_name); },
-      {errc::incompatible,
-       fmt::format(
-           "the host of {} cannot read a request '{}'; check that both nodes have compatible definitions of this type",
-           key_path, request_name)});
+  fail_asks([&](const pending_ask& pending) { return pending.asks_key(key_path, request_name); },
+            {errc::incompatible, fmt::format("the node that hosts {} cannot read a request '{}'; check that both nodes "
+                                             "have compatible definitions of this type",
+                                             key_path, request_name)});
 }
 
 void kernel_state::add_mount(std::string prefix, std::weak_ptr<mount> handler) {

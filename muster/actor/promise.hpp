@@ -89,7 +89,9 @@ class basic_promise : public eager_start {
  private:
   [[nodiscard]] work_awaiter awaiter_of(std::shared_ptr<work_state> state) const {
     if (!state || !state->belongs_to(owner_)) {
-      throw std::logic_error{"this awaitable was moved from, or belongs to another actor or an earlier instance"};
+      throw std::logic_error{
+          "cannot co_await: this awaitable was moved from, or belongs to another actor or an earlier instance of this "
+          "actor"};
     }
     return {std::move(state), position_};
   }

@@ -46,11 +46,14 @@ result<cell::init_args> prepare_spawn(const spawn_location& location, const spaw
   }
   if (options.on_failure.on_failure == supervision::action::restart && !can_restart) {
     return fail(errc::invalid_argument,
-                "the actor '{}' cannot be restarted: the arguments of its constructor cannot be copied", options.name);
+                "cannot spawn the actor '{}' with restart on failure: the arguments of its constructor cannot be "
+                "copied; pass copyable arguments, or use supervision::action::stop",
+                options.name);
   }
   if (options.on_failure.window <= duration{0} || options.on_failure.backoff < duration{0}) {
     return fail(errc::invalid_argument,
-                "the supervision of the actor '{}' needs a window above 0, and a backoff of 0 or more", options.name);
+                "cannot spawn the actor '{}': supervision::window must be above 0, and supervision::backoff 0 or more",
+                options.name);
   }
   if (options.is_brief && options.threads != actor_threads::shared) {
     return fail(errc::invalid_argument,
@@ -58,7 +61,8 @@ result<cell::init_args> prepare_spawn(const spawn_location& location, const spaw
                 options.threads == actor_threads::own ? "own" : "blocking");
   }
   if (options.coroutines_max == 0) {
-    return fail(errc::invalid_argument, "the actor '{}' needs a coroutines_max of at least 1", options.name);
+    return fail(errc::invalid_argument, "cannot spawn the actor '{}': spawn_options::coroutines_max must be at least 1",
+                options.name);
   }
   const actor_incarnation incarnation{location.kernel->next_unique_number()};
   return cell::init_args{

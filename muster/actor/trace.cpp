@@ -77,8 +77,8 @@ result<trace_context> trace_context::parse(std::string_view traceparent, std::st
   }
   if (has_ids(out)) return out;
   return fail(errc::invalid_argument,
-              "a traceparent must be 00-TRACE-SPAN-FLAGS, with 32, 16 and 2 hexadecimal digits in lower case, and no "
-              "id may be 0");
+              "the traceparent header is malformed; it must be 00-TRACE-SPAN-FLAGS, with 32, 16 and 2 hexadecimal "
+              "digits in lower case, and no id may be 0");
 }
 
 std::string trace_context::traceparent() const {

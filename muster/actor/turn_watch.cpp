@@ -125,7 +125,9 @@ void turn_watch::report_start(slow_turn turn, instant now) {
   line.with("running_for", in_milliseconds(now - turn.since));
   if (left_out_ != 0) line.with("left_out_before", std::exchange(left_out_, 0));
   // Put the explanation in `why`, because in this event the field `message` has always named the actor's message type.
-  line.with("why", "a handler has held its thread for longer than cluster.slow-turn; check what it is waiting for");
+  line.with("why",
+            "a handler has held its thread for longer than cluster.slow-turn; look for a blocking call or a long "
+            "computation");
   static_cast<cell&>(*turn.handler.actor).write(line);
   logged_.push_back(std::move(turn));
 }

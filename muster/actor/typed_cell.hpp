@@ -260,9 +260,10 @@ auto spawning<Derived>::start(const spawn_location& location, const spawn_option
       return spawn_class_at<T>(location, options, compiler_name<T>(), std::forward<Args>(args)...);
     } else {
       static_assert(!std::is_abstract_v<T>, "an actor's class must override receive(context&, Message)");
-      static_assert(std::is_abstract_v<T>,
-                    "the arguments of spawn after the name must fit a public constructor of the actor's class, which "
-                    "gets copies of them");
+      static_assert(
+          std::is_abstract_v<T>,
+          "the arguments of spawn() after the name must match a public constructor of the actor's class, which "
+          "gets copies of them");
       return result<actor_ref<typename T::message_type>>{};
     }
   } else if constexpr (sizeof...(Args) != 1) {

@@ -18,8 +18,8 @@ view_as_parameter() noexcept {}
 
 template <typename Asked, typename Expected>
 [[deprecated(
-    "ask names another reply type than the request's reply_to takes: leave it out, and pass the request "
-    "itself")]] constexpr void
+    "the Reply in ask<Reply>() differs from the type that the request's reply_to accepts: omit <Reply>, and pass the "
+    "request itself")]] constexpr void
 wrong_reply_type() noexcept {}
 
 template <typename Request>

@@ -61,7 +61,7 @@ void work_state::handle_done() {
 
 void work_state::when_done(std::shared_ptr<work_state> work, task then) {
   if (std::exchange(work->has_successor_, true) || work->is_taken) {
-    throw std::logic_error{"one awaitable cannot answer two requests"};
+    throw std::logic_error{"one awaitable cannot answer two requests; return a separate awaitable for each request"};
   }
   if (work->is_done_) return then();
   if (work->is_coroutine) {

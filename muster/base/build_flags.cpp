@@ -13,11 +13,12 @@ bool check(const char* flag) noexcept {
   if (flag == std::string_view{"-D_GLIBCXX_DEBUG"}) return true;
 #endif
   // tidy: allow, because this warning must go directly to stderr: no log exists before `main`.
-  std::fprintf(stderr,
-               "muster: warning: this program was compiled with %s, but the Muster library was not, which causes false "
-               "reports or crashes; build Muster in your project with CMake's FetchContent, and put the flag into "
-               "CMAKE_CXX_FLAGS\n",
-               flag);
+  std::fprintf(
+      stderr,
+      "muster: warning: this program was compiled with %s, but the Muster library was not, which causes false "
+      "sanitizer reports or crashes; build Muster in your project with CMake's FetchContent, and put the flag into "
+      "CMAKE_CXX_FLAGS\n",
+      flag);
   return false;
 }
 

@@ -263,7 +263,8 @@ result<proxy_text> parse_proxy(std::string_view text) {
   auto adapter = in.read_until(/*delimiters=*/"");
   if (!adapter) return fail(adapter.error());
   if (adapter->size() != 1 || adapter->front().text.empty()) {
-    return fail(errc::invalid_argument, "write one adapter id after '@', in quotes if it contains spaces");
+    return fail(errc::invalid_argument,
+                "the proxy must have exactly one adapter id after '@'; put the id in quotes if it contains spaces");
   }
   out.adapter_id = adapter->front().text;
   return out;

@@ -150,7 +150,8 @@ class hocon_reader {
       if (++depth > bounds_.depth_max) {
         return refuse(
             cursor_.position(),
-            fmt::format("more than {} objects or parts of a name are nested, which is the limit", bounds_.depth_max));
+            fmt::format("more than {} objects are nested, counting each part of a dotted name; reduce the nesting",
+                        bounds_.depth_max));
       }
       const text_position start = cursor_.position();
       std::string part;
@@ -205,7 +206,7 @@ class hocon_reader {
       case '\0':  // `peek` returns 0 at the end of the text. `read_word` below refuses a real NUL byte.
         if (cursor_.peek() != '\0' || cursor_.at_end()) {
           return refuse(cursor_.position(),
-                        fmt::format("the value of '{}' is missing; \"\" or null means no value", name));
+                        fmt::format("the value of '{}' is missing; to leave it unset, write \"\" or null", name));
         }
         break;
       default: break;
@@ -302,7 +303,7 @@ class hocon_reader {
     values_.insert_or_assign(name, std::move(value));
     if (values_.size() <= bounds_.values_max) return true;
     return refuse(cursor_.position(),
-                  fmt::format("there are more than {} values, which is the limit", bounds_.values_max));
+                  fmt::format("the configuration is too large: it has more than {} values", bounds_.values_max));
   }
 
   // --- errors ---

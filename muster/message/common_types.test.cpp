@@ -167,7 +167,7 @@ TEST(a_rejected_value, is_described_by_its_position_its_kind_and_its_value) {
   const auto flags = received_as<holding<std::vector<std::pair<int, bool>>>>(
       holding<std::vector<std::pair<int, char>>>{{{0, 1}, {0, 0}, {0, 7}}});
   ASSERT_FALSE(flags);
-  EXPECT_EQ(flags.error().message, "element 2 of item 3 of member 1: a bool has the value 7");
+  EXPECT_EQ(flags.error().message, "element 2 of item 3 of member 1: a bool has the value 7, but must be 0 or 1");
   const auto choice = received_as<holding<std::variant<int>>>(holding<std::variant<int, char>>{'x'});
   ASSERT_FALSE(choice);
   EXPECT_EQ(choice.error().message, "member 1: the index of a variant is 1, which is out of range");

@@ -41,7 +41,7 @@ reader::position::position(reader& from, const char* part) noexcept
 
 byte_view reader::raw(std::size_t byte_count) noexcept {
   if (byte_count > rest_.size()) {
-    set_failed("the content ends in the middle of a value");
+    set_failed("the encoded data ends in the middle of a value");
     return {};
   }
   const byte_view content = rest_.first(byte_count);
@@ -62,7 +62,7 @@ Number reader::little_endian() noexcept {
 
 bool reader::boolean() noexcept {
   const std::uint8_t value = u8();
-  if (value > 1) set_failed(fmt::format("a bool has the value {}", value));
+  if (value > 1) set_failed(fmt::format("a bool has the value {}, but must be 0 or 1", value));
   return value == 1;
 }
 

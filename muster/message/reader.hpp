@@ -101,7 +101,7 @@ class reader {
   void remember_position();
   /// Rejects the message because of the exception that is being handled.
   void set_failed_by_exception() noexcept;
-  /// The position and the cause of the failure, such as "member 2: a bool has the value 7".
+  /// The position and the cause of the failure, such as "member 2: the value is invalid".
   [[nodiscard]] const std::string& failure() const noexcept { return failure_; }
   [[nodiscard]] bool failed() const noexcept { return failed_; }
   [[nodiscard]] const actor_system* system() const noexcept { return system_; }

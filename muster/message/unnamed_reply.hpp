@@ -18,8 +18,8 @@ reply_without_a_name() noexcept {}
 
 template <typename Reply>
 [[deprecated(
-    "this request's reply cannot be sent to another node (such as a pointer): give its type a muster::codec; see "
-    "docs/reference/messages.md")]] constexpr void
+    "this request's reply cannot be sent to another node, for example because it is a pointer: give its type a "
+    "muster::codec; see docs/reference/messages.md")]] constexpr void
 reply_cannot_be_sent() noexcept {}
 
 template <typename Variant>
@@ -30,7 +30,8 @@ variant_without_a_name() noexcept {}
 
 template <typename Type>
 [[deprecated(
-    "this type, or a type in it, would arrive changed, so it is not sent to other nodes: before its first use, write "
+    "this type, or a type in it, would arrive changed because the default encoding loses data, so it is not sent to "
+    "other nodes: before its first use, write "
     "template <> struct muster::codec<THE_TYPE> with the functions write and read; see "
     "docs/reference/messages.md")]] constexpr void
 type_needs_a_codec() noexcept {}

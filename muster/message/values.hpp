@@ -359,7 +359,9 @@ void put(writer& into, const T& value) {
     into.boolean(value.has_value());
     if (value) put<Encoding, typename T::value_type>(into, *value);
   } else if constexpr (value_kind == kind::variant) {
-    if (value.valueless_by_exception()) return into.set_failed("a variant has no value");
+    if (value.valueless_by_exception()) {
+      return into.set_failed("a std::variant is valueless after an exception, and cannot be encoded");
+    }
     into.size(value.index());
     std::visit([&](const auto& alternative) { put<Encoding>(into, alternative); }, value);
   } else if constexpr (value_kind == kind::array) {
@@ -406,7 +408,8 @@ void put(writer& into, const T& value) {
 template <encoding Encoding, typename T>
 void read_into(reader& from, T& value) {
   constexpr kind value_kind = kind_of<T>();
-  static_assert(value_kind != kind::none, "this type cannot be read: see docs/reference/messages.md");
+  static_assert(value_kind != kind::none,
+                "this type cannot be read from a message: give it a muster::codec; see docs/reference/messages.md");
   if constexpr (value_kind == kind::custom_codec) {
     value = read_value<Encoding, T>(from);
   } else if constexpr (value_kind == kind::lossy) {

@@ -34,7 +34,7 @@ void writer::f64(double value) { u64(std::bit_cast<std::uint64_t>(value)); }
 
 void writer::size(std::size_t value) {
   if (value > size_max) {
-    set_failed("a string or a container has 2^31 or more items");
+    set_failed("a string or a container is too large to encode: it has 2^31 or more items");
   } else if (value < long_size) {
     u8(static_cast<std::uint8_t>(value));
   } else {
@@ -60,7 +60,7 @@ writer::block::~block() {
   --into_.depth_;
   const std::size_t size = into_.out_.size() - begin_ - 1;
   if (size > size_max) {
-    into_.set_failed("a value takes 2 GiB or more");
+    into_.set_failed("a value is too large to encode: it takes 2 GiB or more");
   } else if (size < long_size) {
     into_.out_[begin_] = static_cast<std::uint8_t>(size);
   } else {

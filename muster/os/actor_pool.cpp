@@ -58,7 +58,7 @@ result<std::shared_ptr<actor_pool>> actor_pool::make(options settings) {
                 std::chrono::floor<std::chrono::microseconds>(settings.spin).count());
   }
   if (settings.slow_turn <= duration{0}) {
-    return fail(errc::invalid_argument, "an actor pool's slow_turn must be above 0");
+    return fail(errc::invalid_argument, "cannot create the actor pool: the option slow_turn must be above 0");
   }
   const std::size_t threads = settings.threads != 0 ? settings.threads : usable_processors();
   const scoped_signal_block signal_block;

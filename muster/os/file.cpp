@@ -111,7 +111,7 @@ result<bytes> read_file(const std::filesystem::path& file, std::size_t bytes_max
     }
     if (bytes_read == 0) return out;
     if (out.size() + static_cast<std::size_t>(bytes_read) > bytes_max) {
-      return fail(errc::limit_exceeded, "'{}' is larger than {} bytes", file.string(), bytes_max);
+      return fail(errc::limit_exceeded, "'{}' is larger than the limit of {} bytes", file.string(), bytes_max);
     }
     out.insert(out.end(), buffer.begin(), buffer.begin() + bytes_read);
   }

@@ -19,7 +19,10 @@ namespace muster::os {
 
 result<std::unique_ptr<line_reader>> line_reader::start(options settings) {
   file_descriptor stop_fd{::eventfd(0, EFD_CLOEXEC)};
-  if (!stop_fd) return fail(errc::io_error, "cannot create an eventfd: {}", system_message(errno));
+  if (!stop_fd) {
+    return fail(errc::io_error, "cannot start reading the input: creating an eventfd failed: {}",
+                system_message(errno));
+  }
   return std::unique_ptr<line_reader>{new line_reader{std::move(settings), std::move(stop_fd)}};
 }
 

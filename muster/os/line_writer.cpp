@@ -22,7 +22,10 @@ namespace muster::os {
 
 result<std::unique_ptr<line_writer>> line_writer::start(options settings) {
   file_descriptor stop_fd{::eventfd(0, EFD_CLOEXEC)};
-  if (!stop_fd) return fail(errc::io_error, "cannot create an eventfd: {}", system_message(errno));
+  if (!stop_fd) {
+    return fail(errc::io_error, "cannot start writing the output: creating an eventfd failed: {}",
+                system_message(errno));
+  }
   return std::unique_ptr<line_writer>{new line_writer{std::move(settings), std::move(stop_fd)}};
 }
 

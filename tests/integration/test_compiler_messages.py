@@ -127,7 +127,7 @@ class CompilerMessages(unittest.TestCase):
     def test_each_likely_mistake_gives_one_sentence_and_no_template_error(self) -> None:
         for compiler in COMPILERS:
             with self.subTest(compiler=compiler):
-                self.assert_errors(LIKELY_ERRORS, "the arguments of spawn after the name must fit",
+                self.assert_errors(LIKELY_ERRORS, "the arguments of spawn.. after the name must match",
                                    "the handler returns the wrong type", "has no handler: an actor needs a public",
                                    "takes the actor's context as its first parameter", compiler=compiler)
 
@@ -141,7 +141,7 @@ class CompilerMessages(unittest.TestCase):
                 warnings = re.findall(r" warning: (.*)", run.stderr)
                 self.assertEqual(len(warnings), 4, run.stderr)
                 for sentence in ("a view as its parameter dangles", "on_stop cannot be a coroutine",
-                                 "ask names another reply type", "answers its request at the first co_await"):
+                                 "the Reply in ask<Reply>() differs", "answers its request at the first co_await"):
                     self.assertIn(sentence, "\n".join(warnings))
 
     @needs_prefix(*ONE_USER, "--mount")
