@@ -186,7 +186,8 @@ result<api::response> agent_client::send(const api::request& asked) const {
 result<config::property_map> agent_client::complete_for_ice(config::property_map properties) const {
   if (peer_.locator.empty()) {
     return fail(errc::incompatible,
-                "this command needs Ice, but the replica behind {} reports no locator; give --locator", url_);
+                "this command must connect over Ice, but the agent or replica at {} reports no locator; give --locator",
+                url_);
   }
   properties["Ice.Default.Locator"] = peer_.locator;
   if (!token_.empty()) properties.try_emplace("IceGridAdmin.Password", token_);
@@ -196,8 +197,9 @@ result<config::property_map> agent_client::complete_for_ice(config::property_map
   if (const auto& file = authority_file_.empty() ? peer_.authority_file : authority_file_; !file.empty()) {
     properties.try_emplace("IceSSL.CAs", file);
   } else if (std::ranges::none_of(properties, is_for_tls)) {
-    return fail(errc::invalid_argument,
-                "this command calls a replica over TLS; set MUSTER_CACERT to the grid's ca.pem");
+    return fail(
+        errc::invalid_argument,
+        "this command calls a replica over TLS, but has no CA to verify it; set MUSTER_CACERT to the grid's ca.pem");
   }
   return properties;
 }
@@ -209,12 +211,13 @@ const agent_client* grid_address::agent_for_changes() const {
 
 void grid_address::warn_of_options_for_ice() const {
   if (!properties.contains("IceGridAdmin.Password")) {
-    warn_of_unused_among(arguments, {"IceGridAdmin.Username"}, "at an agent without --password");
+    warn_of_unused_among(arguments, {"IceGridAdmin.Username"},
+                         "without --password when the command connects to an agent");
   }
   warn_of_unused_except(
       arguments,
       {config::agent_property, "Ice.Config", "IceGridAdmin.Username", "IceGridAdmin.Password", "IceGridAdmin.Replica"},
-      "at an agent, which is called over HTTP");
+      "when the command connects to an agent, because it then uses HTTP instead of Ice");
 }
 
 bool is_configured_for_ice(const property_arguments& arguments, const config::property_map& properties) {

@@ -136,7 +136,7 @@ void translate_for_tool(const property_arguments& arguments, config::property_ma
   for (const auto& argument : arguments) {
     const auto& name = argument.first;
     if (ignored.contains(name)) {
-      warn_of_unused(name, "unless it is a whole number, and no setting of Ice 3.7 overrides it");
+      warn_of_unused(name, "because its value is not a whole number, or because an Ice 3.7 property overrides it");
     } else if (properties.contains(name) && ice::is_unknown_to_ice(name)) {
       warn_of_unused(name, config::is_property_of_ice_38(name) ? "in Ice 3.7" : "in Ice; check its spelling");
     }

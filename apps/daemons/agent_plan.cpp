@@ -115,7 +115,8 @@ result<std::string> default_bind_of(const std::vector<agent_plan::server_address
 result<void> check_reach(const agent_plan& plan) {
   if (!plan.is_beyond_loopback) return {};
   if (plan.options.is_dev) {
-    return fail(errc::invalid_argument, "--dev listens only on loopback; use --server with --tls or --insecure");
+    return fail(errc::invalid_argument,
+                "--dev listens only on loopback; for other addresses, use --server with --tls or --insecure");
   }
   if (!plan.options.tls.empty() || plan.options.is_insecure) return {};
   return fail(errc::invalid_argument,
@@ -180,13 +181,14 @@ result<void> plan_identity(agent_plan& plan) {
   if (options.name.empty()) options.name = certified->name;
   if (options.name != certified->name) {
     return fail(errc::invalid_argument,
-                "--name {}: the certificate in '{}' was made for '{}'; omit --name, or use this machine's certificate",
+                "--name {}: the certificate in '{}' was made for '{}'; use this machine's own certificate, or omit "
+                "--name if this is the right one",
                 options.name, options.tls, certified->name);
   }
   if (!options.is_server || certified->role == os::machine_role::server) return {};
   return fail(
       errc::invalid_argument,
-      "--server: the certificate in '{}' was made for an agent; make one with `muster tls certificate --server`",
+      "--server: the certificate in '{}' was made for a client agent; make one with `muster tls certificate --server`",
       options.tls);
 }
 
@@ -270,8 +272,8 @@ std::string headline_of(const config::node_settings& settings, first_contact con
                          is_alone ? "reaches no other server agent" : "has not joined its grid");
   if (contact.awaits_bootstrap) {
     out +=
-        "  It is empty, and has found no server with data. To create a new grid, start all servers, and then run\n"
-        "  `muster bootstrap` once on one of them.\n";
+        "  Its database is empty, and it has found no server agent with data. To create a new grid, start all\n"
+        "  server agents, and then run `muster bootstrap` once on one of them.\n";
     std::erase_if(contact.failures, [](const auto& failed) {
       return failed.second.find(ice::empty_replica_marker) != std::string::npos;
     });
@@ -402,7 +404,7 @@ std::string greeting_of(const agent_plan& plan, const config::node_settings& set
   if (plan.trusts_network()) {
     out +=
         "\nINSECURE: anybody on the network can register services, or pose as a replica or an agent.\n"
-        "So this grid takes no deployments, and this agent runs no programs.\n";
+        "For safety, this grid accepts no deployments, and this agent runs no programs.\n";
   } else if (plan.options.tls.empty()) {
     out += "\nWithout --tls, any user of this machine can pose as a replica or an agent.\n";
   }

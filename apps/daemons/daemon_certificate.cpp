@@ -60,8 +60,9 @@ std::string to_warning(const cluster::certificate_status& status) {
   if (status.found == valid) return {};
   const auto lead =
       status.found == lapsed ? node_protocol::lapsed_certificate_lead : node_protocol::unusable_certificate_lead;
-  return fmt::format("{}{}; then reload an agent or a node, or restart a registry if Ice uses the certificate",
-                     status.found == expiring ? "" : lead, status.message);
+  return fmt::format(
+      "{}{}; then reload the daemon if it is an agent or a node, or restart it if it is a registry with Ice over TLS",
+      status.found == expiring ? "" : lead, status.message);
 }
 
 }  // namespace muster::apps

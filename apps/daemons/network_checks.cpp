@@ -26,7 +26,7 @@ result<void> check_own_host(const configured_host& own, const config::property_m
     const auto network = os::read_local_network();
     // Do not wait if no link is up: the machine may stay offline.
     if (!network.has_carrier || !network.external.empty()) return {};
-    return fail(errc::unavailable, "{}: this machine has no address to publish", own.setting);
+    return fail(errc::unavailable, "{}: this machine has no address to publish to other machines", own.setting);
   }
   const auto addresses = os::addresses_of(own.host);
   if (!addresses) return fail(errc::unavailable, "{}: {}", own.setting, addresses.error().message);

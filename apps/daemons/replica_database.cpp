@@ -29,9 +29,11 @@ result<void> handle_damage(const os::data_directory& directory, const config::re
                            const error& damage, bool are_rows_usable, event_log& log) {
   if (settings.start.read_only) return fail(damage);
   const auto report = [&](event entry, const std::filesystem::path& kept, std::string_view outcome) {
-    log.write(entry.with("database", settings.database.path)
-                  .with("message", fmt::format("{}; it is kept as '{}', and {}; check this machine's disk and memory",
-                                               damage.message, kept.filename().string(), outcome)));
+    log.write(
+        entry.with("database", settings.database.path)
+            .with("message",
+                  fmt::format("{}; the corrupt file is kept as '{}', and {}; check this machine's disk and memory",
+                              damage.message, kept.filename().string(), outcome)));
   };
   const auto repaired = are_rows_usable ? os::drop_harmless_damage(directory) : fail(damage);
   if (repaired) {

@@ -86,7 +86,7 @@ void ignore_exported_locator(std::string_view program, property_arguments& argum
   const auto exported = ice::load_properties({}).value_or(config::property_map{});
   if (!exported.contains("Ice.Default.Locator") || exported.contains("IceGrid.Registry.Client.Endpoints")) return;
   print_warning(program,
-                "--dev is a grid of its own, so it ignores the locator from the environment variable "
+                "--dev creates a separate grid, so it ignores the locator from the environment variable "
                 "ICE_CONFIG; unset that variable for your commands too");
   arguments.emplace_back("Ice.Default.Locator", "");
 }
@@ -185,7 +185,8 @@ int run_agent(std::string_view program, const std::vector<std::string>& argument
   const auto check_configuration = [&]() -> result<void> {
     if (plan->options.is_dev) {
       return fail(errc::unsupported,
-                  "--dev keeps nothing, so it cannot be reloaded; stop the agent and start it again");
+                  "an agent with --dev cannot be reloaded, because its data is temporary; you can restart it, but that "
+                  "discards the data");
     }
     auto next_plan = plan_agent(*line);
     if (auto usable = next_plan.and_then(check_addresses); !usable) return usable;

@@ -56,9 +56,11 @@ agent::agent(const agent_options& options) {
 }
 
 registration agent::offer(service_instance instance, any_duration ttl) const {
-  if (instance.port == 0) throw refused{{errc::invalid_argument, "an offer needs a port; set service_instance::port"}};
+  if (instance.port == 0) {
+    throw refused{{errc::invalid_argument, "agent::offer needs a port; set service_instance::port"}};
+  }
   if (const duration length = ttl; length < std::chrono::seconds{1} || length > std::chrono::hours{24}) {
-    throw refused{{errc::invalid_argument, "an offer's TTL must be from 1 s to 24 h"}};
+    throw refused{{errc::invalid_argument, "the TTL given to agent::offer must be from 1 s to 24 h"}};
   }
   // Include the host in the default id. If programs on several machines register directly at one server, without local
   // agents, their ids must differ.

@@ -35,7 +35,7 @@ TEST(a_list_that_acls_filter, is_not_empty_without_a_word) {
   EXPECT_TRUE(server.log.wait_for("service_list_filtered", "service=web", "without a token"));
   const auto weak = server.client("secret").follow("db");
   server.list({1}, "X-Consul-Results-Filtered-By-ACLs: true\r\n");
-  EXPECT_TRUE(server.log.wait_for("service_list_filtered", "service=db", "may not read"));
+  EXPECT_TRUE(server.log.wait_for("service_list_filtered", "service=db", "no permission to read"));
 }
 
 // NOLINTBEGIN(concurrency-mt-unsafe): the test has one thread

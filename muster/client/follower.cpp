@@ -125,7 +125,7 @@ class follower::query_loop {
                  "its nodes");
     };
     if (answer.headers["x-consul-results-filtered-by-acls"] == "true") {
-      warn("the agent hides instances, because the token may not read the service or their nodes");
+      warn("the agent hides instances, because the token has no permission to read the service or its nodes");
     } else if (is_empty && !link_->has_token() && answer.headers["x-consul-default-acl-policy"] == "deny") {
       warn("the agent may hide instances from a program without a token");
     }

@@ -86,7 +86,7 @@ class OptionsTest(AgentTest):
                 (["--join", "127.0.0.1:99999"], "--join"),
                 (["--join", "http://127.0.0.1"], "--join"),
                 (["--server", "--tls", self.folder / "missing"], "missing"),
-                (["--server", "--tls", agent], "made for an agent"),
+                (["--server", "--tls", agent], "made for a client agent"),
                 (["--server", "--tls", server, "--name", "b"], "made for 'a'"),
                 (["--server", "--Muster.Agent.Dns.Ttl=soon"], "Muster.Agent.Dns.Ttl"),
                 (["--server", "--bootstrap"], "--bootstrap")):

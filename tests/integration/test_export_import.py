@@ -134,7 +134,7 @@ class TextTest(TransferTest):
         text = self.export().replace("before", "after")
         extended = {**json.loads(text), "objects": [{"proxy": f"o{n}@a", "type": "::Many"} for n in range(20)]}
         objects.add(self.master, "dropped")
-        self.assertIn("needs a stopped master", self.import_text(text, "--replace", status=1))
+        self.assertIn("stop the master before you import", self.import_text(text, "--replace", status=1))
         self.master.stop()
         self.import_text(json.dumps(extended), "--replace")
         objects.wait_active_slaves(self.master.start(), 1)

@@ -255,7 +255,7 @@ class OptionsTest(RolloutTest):
 
     def test_a_rollback_brings_back_the_copies_of_a_forgotten_option(self):
         self.run_web("--copies", 3)
-        self.assertIn("only one of the 3 copies stays", self.run_web("--env", "V=2"))
+        self.assertIn("scaled down from 3 copies to one", self.run_web("--env", "V=2"))
         self.assertIn("Nothing has changed", self.run_web("--env", "V=2"))
         self.assertIn("added: web-2, web-3", self.muster("app", "rollback", "web", "--dry-run"))
         self.muster("run", "web", "--copies", 2)

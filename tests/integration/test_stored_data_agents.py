@@ -154,7 +154,7 @@ class Release030Test(StoredAgents):
         second.wait_health(WEB_HEALTH)
 
     def test_the_certificate_of_the_plain_agent_keeps_its_role(self):
-        self.assertIn("made for an agent",
+        self.assertIn("made for a client agent",
                       muster("agent", "--server", "--tls", self.tls / "n", "--print-config", status=1))
 
 

@@ -159,7 +159,8 @@ class AwayTest(ProgramTest):
         fix = ("--copies", 2, "--on", "b,c")
         self.assertIn("with --allow-down", self.run_web("blue", *fix, status=1))
         self.run_web("exit=1", *fix, "--allow-down", status=1)
-        self.assertIn("'web-1' runs this version when node 'b' is back", self.run_web("green", *fix, "--allow-down"))
+        self.assertIn("'web-1' will run this version when node 'b' is back",
+                      self.run_web("green", *fix, "--allow-down"))
         self.run_web("blue", *fix, "--allow-down")
         self.assertIn("with --allow-down", self.muster("app", "rollback", "web", status=1))
         self.muster("app", "rollback", "web", "--allow-down")

@@ -272,7 +272,7 @@ class HttpTest(WakeTest):
 
     def test_a_read_whose_time_is_over_says_why_and_the_start_goes_on(self):
         self.run_asleep("gate=open")
-        self.assertIn("no instance of 'web' passes yet",
+        self.assertIn("no instance of 'web' is healthy yet",
                       self.agent.consul.get("health/service/web?wake&wait=50ms", status=503))
         (self.folder / "open").touch()
         self.agent.wait_health({"a/web-1": "passing"})

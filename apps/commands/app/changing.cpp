@@ -68,14 +68,14 @@ bool has_kept_servers(const std::string& application, const grid_connection& gri
 
 result<void> check_existence(const config::app_command_line& line, const planned_change& change) {
   if (change.before && line.verb == config::app_verb::add) {
-    return fail(errc::already_exists, "application '{}' already exists; use muster app update to replace it",
+    return fail(errc::already_exists, "application '{}' already exists; use `muster app update` to replace it",
                 change.name);
   }
   if (!change.before && line.verb == config::app_verb::update) {
-    return fail(errc::not_found, "application '{}' does not exist; use muster app add to deploy it", change.name);
+    return fail(errc::not_found, "application '{}' does not exist; use `muster app add` to deploy it", change.name);
   }
   if (!change.before && line.verb == config::app_verb::remove) {
-    return fail(errc::not_found, "application '{}' does not exist; muster app list shows the names", change.name);
+    return fail(errc::not_found, "application '{}' does not exist; `muster app list` shows the names", change.name);
   }
   return {};
 }
@@ -268,7 +268,7 @@ void check_rollouts(const config::app_command_line& line, const std::vector<plan
     if (!needs_force) {
       // Warn that more servers may restart than this command lists. The list is computed from the stored descriptor,
       // but during a rollout some servers run another version.
-      out.warn(found + "; this change cancels the rollout, and may restart more servers than it lists");
+      out.warn(found + "; this change cancels the rollout, and may restart more servers than this command lists");
     } else if (line.is_dry_run) {
       out.warn(found + "; until it ends, this change needs --force");
     } else {

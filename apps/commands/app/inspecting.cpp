@@ -155,7 +155,7 @@ void describe_applications(const config::app_command_line& line, report& out) {
       report_application(std::move(summary), stored->info->descriptor, *stored->owned, out);
     } else {
       out.add_error(
-          {errc::not_found, fmt::format("application '{}' does not exist; muster app list shows the names", name)});
+          {errc::not_found, fmt::format("application '{}' does not exist; `muster app list` shows the names", name)});
     }
   }
 }

@@ -34,7 +34,10 @@ descriptor::xml::options registry_access::reader_options() {
     has_read_templates_ = true;
     if (!line_.default_templates.empty()) return read_default_templates(line_.default_templates);
     auto defaults = connect().and_then(&grid_connection::default_templates);
-    if (!defaults) defaults.error().message += " (--default-templates FILE reads them from a file)";
+    if (!defaults) {
+      defaults.error().message +=
+          " (--default-templates FILE reads the default templates from a file instead of the registry)";
+    }
     return defaults;
   };
   return options;

@@ -32,9 +32,10 @@ result<catalog::state> read_saved_state(const std::string& folder) {
   registry::database_content content;
   if (const auto read = os::visit_database(folder, content); !read) return fail(read.error());
   if (!content.decoded_meta().history.has_database()) {
-    return fail(errc::not_found,
-                "'{}' has no data of a grid; give a directory written by `muster backup save` or `muster db backup`",
-                folder);
+    return fail(
+        errc::not_found,
+        "'{}' contains no backup of a grid; give a directory written by `muster backup save` or `muster db backup`",
+        folder);
   }
   return content.take_state();
 }

@@ -30,7 +30,10 @@ result<configurations> load_stock_files(const std::vector<std::string>& files) {
           file);
     }
     const auto name = ice::stock_replica_name(*properties);
-    if (out.contains(name)) warn_of_unused("--icegrid-config", "if a later file is for the same replica, here " + name);
+    if (out.contains(name)) {
+      warn_of_unused("--icegrid-config",
+                     "if a later file is for the same replica; only the last file for '" + name + "' is used");
+    }
     out[name] = *std::move(properties);
   }
   return out;

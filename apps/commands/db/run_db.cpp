@@ -127,7 +127,9 @@ int run(const config::restore_database& command) {
   }
   os::set_owner(owner, command.database);
   const auto tokens = token_names_in(command.database);
-  auto text = fmt::format("{} bytes in {}; its next start as master begins a new term\n", *size, command.database);
+  auto text =
+      fmt::format("{} bytes in {}; the database is restored, and a master that starts with it begins a new term\n",
+                  *size, command.database);
   if (!tokens.empty()) {
     text += printable(fmt::format(
                 "these tokens are valid in the restored database, even if you have removed them since the backup: {}",

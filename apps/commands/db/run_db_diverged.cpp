@@ -202,7 +202,8 @@ int discard_diverged(const config::show_diverged_tail& command) {
          fmt::format("'{}' has no pending changes to discard; give the file that `muster status` names",
                      command.file)});
   }
-  print_result(command.writes_json, {{"discarded", true}}, "the changes are discarded; the file stays\n");
+  print_result(command.writes_json, {{"discarded", true}},
+               "the changes are discarded; their file has not been deleted\n");
   return 0;
 }
 
@@ -232,7 +233,7 @@ int run(const config::show_diverged_tail& command) {
   }
   for (const auto number : command.only) {
     if (std::ranges::any_of(tail->entries, [&](const auto& entry) { return entry.number.value() == number; })) continue;
-    warn_of_unused(fmt::format("--only {}", number), "on a file without that change");
+    warn_of_unused(fmt::format("--only {}", number), "because the file has no change with that number");
   }
   report.add_line(fmt::format("{} of {} changes that replica '{}' dropped in favour of term {}", changes.size(),
                               tail->entries.size(), tail->replica, tail->master_term));

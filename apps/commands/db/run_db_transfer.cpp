@@ -83,7 +83,8 @@ result<void> export_data(const config::export_database& command) {
         fmt::format("application '{}' is exported as it was before its unfinished rollout", application.id()));
   }
   if (command.is_for_icegriddb && !state->services().instances.empty()) {
-    print_warning("muster db export", "the registered services are left out, because IceGrid has none");
+    print_warning("muster db export",
+                  "the registered services are left out of the export, because IceGrid's format cannot store them");
   }
   const bytes content =
       (command.is_for_icegriddb ? ice::write_icegriddb_file : exported_text)(holder->communicator(), *state);
@@ -182,9 +183,10 @@ void warn_of_imported_tokens(const catalog::state& state) {
   std::vector<std::string> names;
   for (const auto& token : catalog::list_of(state.tokens())) names.push_back(token.name);
   if (names.empty()) return;
-  print_warning(import_program,
-                printable(fmt::format("these tokens are valid, even if you have removed them since the export: {}",
-                                      fmt::join(names, ", "))));
+  print_warning(
+      import_program,
+      printable(fmt::format("these imported tokens are valid, even if you have removed them since the export: {}",
+                            fmt::join(names, ", "))));
 }
 
 result<void> import_data(const config::import_database& command) {
@@ -206,7 +208,7 @@ result<void> import_data(const config::import_database& command) {
   if (!directory) {
     const error& cause = directory.error();
     return fail(cause.code, "{}{}", cause.message,
-                cause.code == errc::locked ? "; an import needs a stopped master" : "");
+                cause.code == errc::locked ? "; stop the master before you import" : "");
   }
   const bool is_new = !std::filesystem::exists(directory->database_file());
   auto stored = store_import(command, *directory, *imported, holder->communicator());

@@ -184,7 +184,8 @@ result<int> rejoin_replica(const command_line& line, const api_client& registry)
   const auto replicas = registry.call("POST", {"replicas", line.name, "rejoin"});
   if (!replicas) return fail(replicas.error());
   const auto text = printable(line.name) +
-                    ": slave; its previous data is saved in its database directory, in the newest before-rejoin-N\n";
+                    ": rejoined as a slave; its previous data is saved in the newest subdirectory before-rejoin-N of "
+                    "its database directory\n";
   fmt::print("{}", line.writes_json ? json_line(*replicas) : text);
   return 0;
 }

@@ -26,9 +26,10 @@ result<int> leave_grid(const command_line& line) {
     }
     // Delete the old grid's revocations, because the next grid may have machines with the same names.
     node->revocations_file().remove();
-    print_result(
-        line.writes_json, {{"folder", api::to_json_text(line.name)}, {"outcome", "left"}},
-        printable(line.name) + ": belongs to no grid, and joins the one that its locator names when it starts\n");
+    print_result(line.writes_json, {{"folder", api::to_json_text(line.name)}, {"outcome", "left"}},
+                 printable(line.name) +
+                     ": the node has left its grid; at its next start it joins the grid that --join or "
+                     "Ice.Default.Locator names\n");
     return 0;
   }
   return fail(errc::not_found, "'{}' is not the data directory of a node or an agent", line.name);

@@ -47,7 +47,7 @@ class log_follower {
     }
     has_text_ |= has_news;
     if (has_news && line_.follows && line_.shows_times && file_ != node_protocol::journal_log) {
-      warn_of_unused("--timestamps", "on servers that write their files themselves");
+      warn_of_unused("--timestamps", "on servers that write their own log files");
     }
     if (!line_.follows || !has_news) lines_.flush(/*ends_them=*/!line_.follows);
     return {};
@@ -160,7 +160,7 @@ result<int> show_logs_by_name(command_line line, const api_client& registry) {
     if (!servers) continue;
     if (servers->as_array().empty() && !line.follows &&
         failed_servers{registry}.of_application(line.name, {}).empty()) {
-      return fail(errc::not_found, "'{}' has no copies, so there are no logs to show", line.name);
+      return fail(errc::not_found, "'{}' has no copies deployed, so there are no logs to show", line.name);
     }
     return show_logs(line, registry, servers->as_array());
   }

@@ -70,7 +70,7 @@ class restart_report {
     if (!outcome) {
       const bool has_rest = done_.size() + 1 < count && outcome.error().code != errc::outcome_unknown;
       print_error(line_.program,
-                  printable(outcome.error().message) + (has_rest ? "; the servers after it were not restarted" : ""));
+                  printable(outcome.error().message) + (has_rest ? "; the remaining servers were not restarted" : ""));
     }
     if (line_.writes_json) fmt::print("{}", json_line(restarted_));
     return outcome ? 0 : 1;

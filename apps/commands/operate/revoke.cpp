@@ -39,8 +39,8 @@ std::string secrets_text(const json::value& answer) {
     servers_by_application[field(program, "application")].push_back(field(program, "server"));
   }
   std::string out = answer.at("was_server").as_bool()
-                        ? "The machine was a server agent or a replica, so it has had the whole database, and the "
-                          "tokens that were sent to it.\n"
+                        ? "The machine was a server agent or a replica, so it had access to the whole database and to "
+                          "all tokens that clients sent to it.\n"
                           "Empty its data directory before you give it a new certificate.\n"
                         : "";
   if (servers_by_application.empty()) {

@@ -23,7 +23,10 @@ constexpr std::chrono::seconds successor_patience{60};
 
 void warn_of_left_out(const std::string& program, const json::value& update) {
   if (const auto servers = left_out_text(update); !servers.empty()) {
-    print_warning(program, fmt::format("these servers get the change only when their nodes work again: {}", servers));
+    print_warning(
+        program,
+        fmt::format("the rollout skipped these servers, which get the change only when their nodes work again: {}",
+                    servers));
   }
 }
 

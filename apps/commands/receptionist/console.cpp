@@ -403,7 +403,9 @@ void console::run(std::size_t line, const watch_key& command) {
 
 void console::run(std::size_t line, const show_keys& command) {
   if (was_asked_to_leave_) return show_error(line, "keys: not available after leave; find still works");
-  if (options_->node->is_guest()) return show_error(line, "keys: as a guest, use `muster receptionist keys`");
+  if (options_->node->is_guest()) {
+    return show_error(line, "keys: not available in a guest's console; run `muster receptionist keys` instead");
+  }
   options_->node->inspect([to = self_->self(), line, prefix = command.prefix](const cluster::node_core& node) {
     keys_snapshot out{line, {}};
     node.registrations().for_each_key([&](const gossip::shared_text& key, std::size_t registrations) {

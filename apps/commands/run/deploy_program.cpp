@@ -189,9 +189,9 @@ result<void> report_copies(const config::deploy_program& command, const starting
   report.fields["asleep"] = asleep;
   report.fields["away"] = away.size();
   report.say("{}: {} of {} passing{}\n", wanted.name, tally->passing.size(), wanted.copies.size(),
-             asleep != 0 ? fmt::format(", {} asleep until somebody asks for the service", asleep) : "");
+             asleep != 0 ? fmt::format(", {} asleep until a client requests the service", asleep) : "");
   for (const int number : away) {
-    report.say("'{}' runs this version when node '{}' is back.\n", wanted.server_of(number),
+    report.say("'{}' will run this version when node '{}' is back.\n", wanted.server_of(number),
                printable(wanted.copies.at(number)));
   }
   print_check_warning(*start.grid, wanted.name);
@@ -226,8 +226,8 @@ void report_changes(const config::deploy_program& command, const starting_point&
   }
   if (deployed && !command.has_copies && deployed->copies.size() > start.wanted.copies.size()) {
     print_warning("muster run",
-                  fmt::format("without --copies or --keep, only one of the {1} copies stays; to get them "
-                              "back: muster run {0} --copies {1}{2}",
+                  fmt::format("without --copies or --keep, the program is scaled down from {1} copies to one; to get "
+                              "them back: muster run {0} --copies {1}{2}",
                               command.name, deployed->copies.size(), grid_options_text(command.properties)));
   }
   if (!command.is_dry_run) return;
@@ -291,7 +291,7 @@ result<void> deploy(const config::deploy_program& command, const program_templat
   report_changes(command, *start, report);
   if (before && keeps_other_directory(command, program, before->program)) {
     print_warning("muster run", printable(fmt::format("--keep runs the program in its previous working directory '{}'; "
-                                                      "name the right one with --dir, as in `--dir .`",
+                                                      "if that is wrong, choose another with --dir, as in `--dir .`",
                                                       before->program.pwd)));
   }
   if (command.is_dry_run) {

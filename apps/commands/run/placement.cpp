@@ -79,7 +79,8 @@ result<placed_copies> place_copies(const config::deploy_program& wanted, bool ha
     node = std::ranges::min_element(*candidates, {}, load_of)->name;
     if (++copies_on[node] > 1 && has_fixed_port) {
       return fail(errc::invalid_argument,
-                  "with --port each copy needs a node of its own, and there are too few nodes for {} copies",
+                  "with --port each copy needs a node of its own, and there are too few nodes for {} copies; lower "
+                  "--copies, or omit --port",
                   wanted.copies);
     }
   }

@@ -62,7 +62,8 @@ result<std::string> check_of(const config::deploy_program& wanted) {
   const bool listens = wanted.is_on_demand || wanted.port != 0 || std::ranges::any_of(wanted.command, has_port) ||
                        std::ranges::any_of(wanted.environment, has_port);
   if (wanted.check == "none" && wanted.is_on_demand) {
-    return fail(errc::invalid_argument, "--on-demand needs a check, because callers wait until it passes");
+    return fail(errc::invalid_argument,
+                "--on-demand needs a check, because callers wait until the program is healthy; remove `--check none`");
   }
   if (wanted.check == "none" && wanted.restarts_failing) {
     return fail(errc::invalid_argument,

@@ -16,10 +16,12 @@ using operate::field;
 std::string obstacle_of(const boost::json::value& node) {
   if (const auto state = field(node, "state"); state != "up") return "is " + state;
   const auto runs_programs = field(node, "runs_programs");
-  if (runs_programs.empty()) return "or the replica is too old; upgrade both";
+  if (runs_programs.empty()) {
+    return "does not report whether it runs programs, because it or the replica is too old; upgrade both";
+  }
   return runs_programs == "true"
              ? ""
-             : "runs no programs; start its agent with --run-programs, and a certificate that allows them";
+             : "runs no programs; start its agent with --run-programs, and a certificate made without --no-programs";
 }
 
 result<bool> is_deployed(const operate::api_client& grid, const std::string& name) {
@@ -79,9 +81,11 @@ std::string version_obstacle(const known_node& node, const program_template& pro
     return !node.version.empty() && !catalog::is_at_least(node.version, release);
   };
   if (program.has_environment_file() && predates(catalog::release_with::environment_files)) {
-    return "is too old for --env-file";
+    return "runs a version of Muster that is too old for --env-file";
   }
-  if (program.has_named_ports() && predates(catalog::release_with::named_ports)) return "is too old for a named port";
+  if (program.has_named_ports() && predates(catalog::release_with::named_ports)) {
+    return "runs a version of Muster that is too old for a named port";
+  }
   return {};
 }
 
@@ -181,7 +185,7 @@ result<copies_tally> count_copies(const operate::api_client& grid, const program
       tally.asleep.insert(number);
     } else {
       tally.troubles[number] = fmt::format(
-          "'{}' does not pass: {}", id,
+          "'{}' is not healthy: {}", id,
           one != instances.end() ? field(*one, "reason") : "it is not listed as an instance of the service");
     }
   }

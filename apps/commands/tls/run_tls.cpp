@@ -35,10 +35,10 @@ int run(const config::make_certificate& command) {
     print_error("muster tls certificate", issued.error());
     return 1;
   }
-  const auto text =
-      fmt::format("Created the certificate directory '{}' for the {} '{}', valid until {} for {}.{}\n",
-                  order.folder.string(), to_string(order.identity.role), command.name, issued->last_day,
-                  fmt::join(issued->hosts, ", "), command.forbids_programs ? " It runs no programs." : "");
+  const auto text = fmt::format("Created the certificate directory '{}' for the {} '{}', valid until {} for {}.{}\n",
+                                order.folder.string(), to_string(order.identity.role), command.name, issued->last_day,
+                                fmt::join(issued->hosts, ", "),
+                                command.forbids_programs ? " An agent with this certificate runs no programs." : "");
   print_result(command.writes_json,
                {{"folder", api::to_json_text(order.folder.string())},
                 {"name", api::to_json_text(command.name)},

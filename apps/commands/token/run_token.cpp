@@ -12,7 +12,7 @@ namespace {
 /// begins with `#`, because a script may append standard error to the token file.
 void explain_new_token(const config::make_token& command) {
   fmt::print(stderr, "# Made a new token named '{}', with the right '{}'. {}\n", command.name, command.right,
-             command.file.empty() ? "No grid knows it yet." : "Its hash is now in the file.");
+             command.file.empty() ? "No grid accepts it yet." : "Its hash is now in the file.");
   if (!command.suggestion.empty()) {
     fmt::print(stderr, "# '{}' is not a verb; {}\n", command.name, command.suggestion);
   } else if (command.file.empty()) {

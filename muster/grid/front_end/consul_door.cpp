@@ -105,7 +105,7 @@ result<bool> consul_front_end::wake_service(const consul::query& asked, instant 
   if (sleepers.empty()) return true;
   if (woken_.insert(wanted).second) backend_.start_service(wanted);
   if (strand_.now() < arrival + asked.wait) return false;
-  return fail(errc::unavailable, "no instance of '{}' passes yet; instance '{}' is not ready because {}",
+  return fail(errc::unavailable, "no instance of '{}' is healthy yet; instance '{}' is not ready because {}",
               wanted.service, sleepers.front()->id(), sleepers.front()->verdict.reason);
 }
 

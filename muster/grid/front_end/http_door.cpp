@@ -126,9 +126,9 @@ void http_front_end::admit(const std::shared_ptr<os::http_exchange>& exchange, c
 void http_front_end::admit_root(const std::shared_ptr<os::http_exchange>& exchange, api::credentials sender,
                                 api::right needed) {
   if (replica_.service.trust().is_refused()) {
-    return responder_of(exchange)(api::to_response(
-        {errc::permission_denied,
-         "the other servers refuse this server's certificate as revoked; run the command on another server"}));
+    return responder_of(exchange)(api::to_response({errc::permission_denied,
+                                                    "the other server agents reject this machine's certificate as "
+                                                    "revoked; run the command on another server agent"}));
   }
   sender.authorization.clear();  // the root token must not leave this machine
   sender.is_root = true;

@@ -73,7 +73,8 @@ void replica_backend::take_forwarded(const registry::requester& caller, const ap
   const auto wanted =
       routed->edit_from
           ? routed->edit_from(asked.body)
-          : fail(errc::invalid_argument, "a slave forwarded a read to the master, but only changes may be forwarded");
+          : fail(errc::invalid_argument,
+                 "internal error: a slave forwarded a read to the master, but only changes may be forwarded");
   if (!wanted) return done(consul::refusal_of_body(wanted.error()));
   replica_.service.instances().edit(caller, *wanted, consul::answer_with(done, *wanted));
 }

@@ -34,8 +34,8 @@ result<token_table> parse_tokens(std::string_view text) {
     hash = in_lower_case(hash);
     if (granted == right::none || hash.size() != hash_digits || !has_only(hash, "0123456789abcdef") ||
         !excess.empty()) {
-      return fail(errc::invalid_argument, "line {}: expected a name, then read, register or admin, then a SHA-256 hash",
-                  number);
+      return fail(errc::invalid_argument,
+                  "line {}: expected a name, a right (read, register or admin) and the token's SHA-256 hash", number);
     }
     tokens[hash] = {name, granted};
   }

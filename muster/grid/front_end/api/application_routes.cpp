@@ -69,7 +69,7 @@ result<registry::update_policy> common_policy_of(const call& asked, bool waits, 
                                  .stable_time = *stable_time,
                                  .allows_down_nodes = *allows_down};
   if (!policy.waits && (*allows_down || *stable_time != duration{})) {
-    return fail(errc::invalid_argument, "'stable' and 'allow-down' need wait=true or rolling=true");
+    return fail(errc::invalid_argument, "the parameters 'stable' and 'allow-down' need wait=true or rolling=true");
   }
   policy.rollout_id = asked.parameter("rollout");
   if (rolls) policy.rolling_delay = *delay;

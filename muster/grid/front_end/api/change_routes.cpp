@@ -80,8 +80,8 @@ void make_change(const call& asked, const catalog::change& wanted, registry::upd
       });
     }
     done(registry::refuse({errc::conflict,
-                           "this change to a service cannot be reapplied, because it depends on its caller's address; "
-                           "that caller must repeat it"}));
+                           "this change to a service cannot be reapplied, because it depends on the address of the "
+                           "client that made it; repeat the request from that client"}));
   };
   std::visit(
       overloaded{

@@ -94,7 +94,10 @@ result<void> check_is_in_database(const call& asked) {
   const auto& stored = asked.state->view.state;
   if (stored.services().find_instance(asked.name) != nullptr) return {};
   if (stored.find_deployed_adapter(asked.name) != nullptr || stored.find_server(asked.name) != nullptr) {
-    return fail(errc::conflict, "'{}' is deployed, not registered; disable its server instead", asked.name);
+    return fail(errc::conflict,
+                "'{}' is deployed, not registered, so it cannot be changed as an instance; disable its server instead, "
+                "with `muster servers disable`",
+                asked.name);
   }
   for (const auto& service : asked.state->services.by_name) {
     for (const auto& entry : service.value.instances) {

@@ -20,7 +20,8 @@ json::value reason_to_wait(const call& asked, const catalog::rollout_record* rec
     return text(master->rollout_waits.at(record->id));
   }
   if (!awaits_slaves(*asked.state, *record)) return nullptr;
-  return "this master has restarted and may have been replaced, so it waits for a slave, or for `muster app resume`";
+  return "this master has restarted and may have been replaced, so the rollout waits for a slave to confirm the "
+         "master, or for `muster app resume`";
 }
 
 /// Whether a master is driving the rollout now.
@@ -115,7 +116,8 @@ void list_rollouts(const call& asked) {
 void roll_restart(const call& asked) {
   const auto is_given = [&](const char* key) { return asked.target.parameters.contains(key); };
   if (std::ranges::none_of(std::array{"id", "node", "app", "group"}, is_given)) {
-    return asked.refuse({errc::invalid_argument, "select the servers with 'id', 'node', 'app' or 'group'"});
+    return asked.refuse(
+        {errc::invalid_argument, "the request selects no servers; give the parameter 'id', 'node', 'app' or 'group'"});
   }
   const auto policy = rolling_policy_of(asked);
   const auto servers = policy ? selected_servers(asked) : fail(policy.error());

@@ -195,7 +195,8 @@ result<const route*> find_route(std::string_view method, const parsed_target& ta
     return row;
   }
   if (other_methods.empty()) return fail(errc::not_found, "this replica has no such route; GET /api/v1 lists them");
-  return fail(errc::unsupported, "this path takes only {}", fmt::join(other_methods, " and "));
+  return fail(errc::unsupported, "the HTTP method is not allowed; this path takes only {}",
+              fmt::join(other_methods, " and "));
 }
 
 }  // namespace

@@ -44,7 +44,8 @@ result<server_selection> select_by_id(const call& asked) {
   constexpr int patterns_max = 32;  // limits the cost: each pattern is matched against all servers
   for (int patterns = 0; next != end; ++next) {
     if (stored.find_server(next->second) == nullptr && ++patterns > patterns_max) {
-      return fail(errc::invalid_argument, "at most {} patterns are allowed to select servers", patterns_max);
+      return fail(errc::invalid_argument,
+                  "the request has too many server ids with wildcards; at most {} patterns are allowed", patterns_max);
     }
     if (!add_matches(next->second)) return fail(errc::not_found, "no server matches '{}'", next->second);
   }

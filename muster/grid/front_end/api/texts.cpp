@@ -9,10 +9,12 @@ namespace muster::api {
 
 result<parsed_target> parse_target(std::string_view target) {
   if (target.size() > target_bytes_max) {
-    return fail(errc::invalid_argument, "a path and its query may have at most {} bytes", target_bytes_max);
+    return fail(errc::invalid_argument, "the URL is too long: a path and its query may have at most {} bytes",
+                target_bytes_max);
   }
   if (auto parsed = decode_target(target)) return *std::move(parsed);
-  return fail(errc::invalid_argument, "a path must begin with /, and two hexadecimal digits must follow each %");
+  return fail(errc::invalid_argument,
+              "the URL is malformed: a path must begin with /, and two hexadecimal digits must follow each %");
 }
 
 result<duration> parse_delay(std::string_view text) {

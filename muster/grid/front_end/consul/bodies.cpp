@@ -86,7 +86,8 @@ catalog::service_check read_check(field_reader& in, const std::string& id, const
   const bool has_one_target =
       is_script ? check.target.empty() : check.target == url || check.target == port || check.target == service;
   const bool has_its_time = (ttl_ms != 0) == (check.kind == ttl) && (check.interval_ms == 0) == (check.kind == ttl);
-  in.require(has_its_time && has_one_target, "a check", "a TTL, or else HTTP, TCP, GRPC or Args with an Interval");
+  in.require(has_its_time && has_one_target, "a check",
+             "defined either by a TTL, or by an Interval and exactly one of HTTP, TCP, GRPC and Args");
   if (is_script && check.timeout_ms == 0) check.timeout_ms = script_timeout_ms_default;
   if (check.kind == grpc) check.target = grpc_scheme + ((service.starts_with(':') ? "localhost" : "") + service);
   if (check.kind == http) descriptor::move_login_to_header(check.target, check.headers);
@@ -126,7 +127,7 @@ void read_ports(field_reader& in, service_instance& instance, result<void>& outc
     if (fields.flag("Default")) defaults.push_back(ports[name]);
     fields.refuse_unread();
   }
-  if (!in.require(defaults.size() == 1, "exactly one of Ports", "the Default")) return;
+  if (!in.require(defaults.size() == 1, "exactly one of Ports", "marked as Default")) return;
   // Allow `Port` together with `Ports` if they agree, because answers have both fields and a client may send one back.
   in.require(instance.port == 0 || instance.port == defaults.front(), "Port",
              "omitted, or equal to the default port in Ports");
@@ -207,8 +208,8 @@ auto read_body(std::string_view body, const Read& read) {
 result<void> check_datacenter(std::string_view wanted, std::string_view own) {
   if (wanted.empty() || in_lower_case(wanted) == own) return {};
   return fail(errc::not_found,
-              "the only datacenter is '{}'; Muster.Agent.Services.Datacenter or Muster.Registry.Services.Datacenter "
-              "sets its name",
+              "the requested datacenter is unknown: the only datacenter is '{}'; Muster.Agent.Services.Datacenter or "
+              "Muster.Registry.Services.Datacenter sets its name",
               own);
 }
 

@@ -79,7 +79,7 @@ class field_tester {
         if (field.is_string()) return field.get_string().empty();
         if (field.is_array()) return field.get_array().empty();
         if (field.is_object()) return field.get_object().empty();
-        return unsuited("is not a string, list or map, so it cannot be empty");
+        return unsuited("is not a string, list or map, so 'is empty' does not apply to it");
       case operation::matches:
         if (!field.is_string()) return unsuited("is not a string, so it cannot match a regular expression");
         return re2::RE2::PartialMatch({field.get_string().data(), field.get_string().size()}, *test_.pattern);
@@ -107,7 +107,9 @@ class field_tester {
     if (field.is_object()) return field.get_object().contains(text);
     if (!field.is_array()) return unsuited("is not a string, list or map, so it cannot contain a value");
     for (const auto& element : field.get_array()) {
-      if (element.is_structured()) return unsuited("is a list of objects, so one of their fields must be named");
+      if (element.is_structured()) {
+        return unsuited("is a list of objects, so the selector must name one of their fields");
+      }
       if (auto is_equal = equals(element); !is_equal || *is_equal) return is_equal;
     }
     return false;

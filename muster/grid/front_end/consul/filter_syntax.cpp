@@ -165,7 +165,7 @@ class filter_parser {
     filter_expression out{.form = form, .test = {.path = selector.path}};
     do {
       skip_spaces();
-      if (next_word().empty()) return expected("a name for the element");
+      if (next_word().empty()) return expected("a name for the loop variable");
       out.names.push_back(read_word());
     } while (out.names.size() == 1 && take(","));
     if (!take("{")) return expected("'{'");

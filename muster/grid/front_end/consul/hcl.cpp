@@ -36,7 +36,9 @@ class hcl_parser {
       const auto key = read_key();
       auto value = key ? read_item_value(depth) : fail(key.error());
       if (!value) return value;
-      if (!add(out, *key, *std::move(value))) return expected("either values or blocks under one name");
+      if (!add(out, *key, *std::move(value))) {
+        return expected("a repeated name to have only plain values, or only blocks and lists");
+      }
       take(",");
     }
     return json::value(std::move(out));
@@ -175,7 +177,7 @@ class hcl_parser {
     if (is_indented) end_word.remove_prefix(1);
     std::vector<std::string_view> lines;
     do {
-      if (rest_.empty() || end_word.empty()) return expected("the word that ends the text after '<<'");
+      if (rest_.empty() || end_word.empty()) return expected("the closing marker of the heredoc that '<<' begins");
       lines.push_back(trim_back(read_line(), "\r"));
     } while (trim(lines.back(), " \t") != end_word);
     const auto indentation = lines.back().substr(0, is_indented ? lines.back().find(end_word) : 0);

@@ -47,7 +47,7 @@ edit_result register_service(const arguments& given, std::string_view body) {
 edit_result maintain_service(const arguments& given, std::string_view) {
   const auto enables = given.flag("enable");
   if (!enables || given.value("enable").empty()) {
-    return fail(errc::invalid_argument, "give enable=true or enable=false");
+    return fail(errc::invalid_argument, "a maintenance request needs the parameter enable=true or enable=false");
   }
   return catalog::set_maintenance{given.name,
                                   *enables ? std::optional<std::string>{given.value("reason")} : std::nullopt};
@@ -237,7 +237,9 @@ tl::expected<routed_request, api::response> route(const api::request& asked, std
     return refuse("Muster serves only Consul's service discovery: it has no key-value store, sessions, mesh or ACLs",
                   501);
   }
-  if (asked.method != row->method()) return refuse(fmt::format("this path takes only {}", row->method()), 405);
+  if (asked.method != row->method()) {
+    return refuse(fmt::format("the HTTP method is not allowed; this path takes only {}", row->method()), 405);
+  }
   arguments given{*std::move(target), path.substr(std::min(path.size(), row->path.size())), std::string{datacenter}};
   if (const auto valid = check_parameters(*row, given); !valid) return refuse(valid.error().message, 400);
   if (const auto own = check_datacenter(given.value("dc"), datacenter); !own) {
