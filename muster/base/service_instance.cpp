@@ -37,15 +37,15 @@ result<void> check_limits(const service_instance& instance) {
   if (auto valid = check_line("an instance's id", instance.id, service_name_bytes_max); !valid) return valid;
   if (instance.address.size() > service_name_bytes_max || !is_word_with(".:-_%", instance.address) ||
       std::ranges::count(instance.address, ':') == 1 || instance.address == "0.0.0.0" || instance.address == "::") {
-    return fail(errc::invalid_argument,
-                "the instance's address is invalid; it must be a host name or an IP address, without a port, and not "
-                "0.0.0.0 or ::");
+    return fail(
+        errc::invalid_argument,
+        "the address is invalid; it must be a host name or an IP address, without a port, and not 0.0.0.0 or ::");
   }
   if (instance.tags.size() > tags_max || instance.meta.size() > pairs_max ||
       encoded_bytes_of(instance) > total_bytes_max) {
     return fail(errc::invalid_argument,
-                "the instance is too large, with {} tags, {} metadata keys and {} bytes; it may have at most {} tags, "
-                "{} metadata keys and {} bytes",
+                "the registration is too large, with {} tags, {} metadata keys and {} bytes; it may have at most {} "
+                "tags, {} metadata keys and {} bytes",
                 instance.tags.size(), instance.meta.size(), encoded_bytes_of(instance), tags_max, pairs_max,
                 total_bytes_max);
   }
