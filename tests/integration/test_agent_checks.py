@@ -63,7 +63,7 @@ class ScriptTest(AgentCheckTest):
         self.agent.start()
         wait_equal(lambda: self.checks("Output"), {"c": r'A${A//\\./"_"}'})
         self.assertEqual(self.agent.consul.get("agent/services")["db"]["Port"], 8080)
-        self.assertIn(".hidden.json': it is skipped", self.agent.log())
+        self.assertIn(".hidden.json': this file is skipped", self.agent.log())
 
     def test_a_script_runs_as_the_user_of_programs_without_the_token_also_after_a_kill(self):
         self.define(who='echo "$(id -u) $MUSTER_TOKEN"')

@@ -45,7 +45,7 @@ result<void> admit_scripts(definition& one, const config::agent_settings& settin
   const auto is_script = [](const auto* check) { return check->kind == catalog::check_kind::script; };
   if (std::ranges::none_of(services::checks_in(one.edit), is_script)) return {};
   if (settings.runs_scripts) return check_may_define_scripts(one.file);
-  return fail(errc::permission_denied, "it runs a script, which needs the agent's option --script-checks");
+  return fail(errc::permission_denied, "this definition runs a script, which needs the agent's option --script-checks");
 }
 
 /// Validates one definition by adding it to `defined`, which holds the definitions that were read before it.
@@ -54,13 +54,15 @@ result<void> add_definition(catalog::service_edit edit, catalog::state& defined)
   const auto id = summary_of(edit).subject;
   const auto& tables = defined.services();
   if ((added != nullptr ? tables.find_instance(id) : tables.find_owner_of_check(id)) != nullptr) {
-    return fail(errc::invalid_argument, "it is defined twice; give each service and each check its own id");
+    return fail(errc::invalid_argument, "this id is defined twice; give each service and each check its own id");
   }
   if (added != nullptr) added->wanted.caller = "localhost";
   std::vector<catalog::row> unused_rows;
   auto applied = catalog::apply_at_agent(defined, {.edit = std::move(edit)}, /*serial=*/0, unused_rows);
   if (applied || applied.error().code != errc::not_found) return applied;
-  return fail(errc::invalid_argument, "no file defines the service that its service_id names");
+  return fail(
+      errc::invalid_argument,
+      "no file defines the service that this check's `service_id` names; correct that id, or define the service");
 }
 
 }  // namespace
@@ -78,7 +80,7 @@ result<std::vector<catalog::service_edit>> read_definition_folder(const config::
   std::vector<definition> all;
   for (const auto& file : *files) {
     if (file.filename().string().starts_with('.')) {  // skip hidden files, such as editors' temporary files
-      warn(file, "it is skipped, because its name begins with a dot");
+      warn(file, "this file is skipped, because its name begins with a dot");
       continue;
     }
     const auto syntax = syntax_of(file).value();

@@ -45,7 +45,8 @@ result<void> check_trusted_writers(const std::filesystem::path& whole, path_role
   const bool is_sticky_ancestor = role == path_role::ancestor && (status.st_mode & S_ISVTX) != 0;
   if (!has_trusted_owner || (is_open && !is_sticky_ancestor)) {
     return fail(errc::permission_denied,
-                "it runs a script, so only root and the agent's user may write '{}'; correct its owner or permissions",
+                "this definition runs a script, so only root and the agent's user may write '{}'; correct its owner or "
+                "permissions",
                 whole.string());
   }
   if (!is_link) return {};

@@ -86,10 +86,12 @@ result<void> prepare_file(const std::filesystem::path& directory, event_log& log
   if (!written) return fail(written.error());
   if (!found->damage) return {};
   log.write(event{severity::error, "services_damaged"}.with(
-      "message", fmt::format("{}; it is kept as '{}', and the agent continues with the {} instances that are intact; "
-                             "register the others again",
-                             os::damage_in(file, found->damage->message).value().message, kept_as.filename().string(),
-                             found->intact_records.size() - found->intact_records.count(boot_key))));
+      "message",
+      fmt::format(
+          "{}; the corrupt file is kept as '{}', and the agent continues with the {} instances that are intact; "
+          "register the others again",
+          os::damage_in(file, found->damage->message).value().message, kept_as.filename().string(),
+          found->intact_records.size() - found->intact_records.count(boot_key))));
   return {};
 }
 

@@ -80,7 +80,7 @@ result<std::size_t> size_of_frame(byte_view header) {
 result<std::vector<ice_request>> read_requests(byte_view frame) {
   const frame_type type{frame[frame_prefix.size()]};
   if (type == frame_type::heartbeat) return std::vector<ice_request>{};
-  if (type == frame_type::close) return fail(errc::unavailable, "the client closes the connection");
+  if (type == frame_type::close) return fail(errc::unavailable, "the client has closed the connection");
   if (type != frame_type::request && type != frame_type::batch) return malformed();
   const auto body = frame.subspan(frame_header_bytes);
   if (frame[frame_prefix.size() + 1] != is_compressed) return read_body(type, body);

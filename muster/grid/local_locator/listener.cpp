@@ -40,8 +40,10 @@ result<tcp::acceptor> listen(boost::asio::io_context& context, const config::hos
   const auto saved = choice.save(bytes{text.begin(), text.end()});
   if (first == 0 && saved) return acceptor;
   log.write(event{severity::warning, "locator_port_changed"}.with(
-      "message", fmt::format("the port {} is not free, so the local locator listens at {}{}", first, port,
-                             saved ? "" : " until the next start: " + saved.error().message)));
+      "message",
+      fmt::format(
+          "the port {} is not free, so the local locator listens at {}{}", first, port,
+          saved ? "" : " until the next start, because the new port cannot be saved: " + saved.error().message)));
   return acceptor;
 }
 

@@ -28,9 +28,9 @@ constexpr duration close_wait_max = std::chrono::milliseconds{250};
 /// The error for an attempt to create a session. `icegridadmin` tries to log in at the local locator when it cannot
 /// reach the master.
 constexpr const char* no_sessions =
-    "this is an agent's local locator, which has no sessions, and the client cannot call the master; if the grid uses "
-    "TLS, add --Ice.Plugin.IceSSL=IceSSL:createIceSSL --IceSSL.CAs=FILE with the grid's ca.pem, and give a token as "
-    "the password; if the master is down, add -r with the name of a replica";
+    "the client could not reach the master, and tried to log in at an agent's local locator, which has no sessions; if "
+    "the grid uses TLS, add --Ice.Plugin.IceSSL=IceSSL:createIceSSL --IceSSL.CAs=FILE with the grid's ca.pem, and give "
+    "a token as the password; if the master is down, add -r with the name of a replica";
 
 bool is_for_adapter(const ice_request& request) {
   return request.target.name == "Locator" && request.operation == "findAdapterById";

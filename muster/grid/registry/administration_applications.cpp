@@ -54,8 +54,8 @@ bool has_distribution(const IceGrid::ApplicationDescriptor& application) {
 admin_result<void> check_no_distribution(const std::string& application, bool application_has_files,
                                          const IceGrid::ServerDescriptor& server) {
   if (server.distrib.icepatch.empty() && !(application_has_files && server.applicationDistrib)) return {};
-  return refuse({errc::unsupported, fmt::format("server `{}' of application `{}' has a distribution, but files are not "
-                                                "distributed (IcePatch2): install them on the node by other means",
+  return refuse({errc::unsupported, fmt::format("server `{}' of application `{}' has a distribution, but Muster does "
+                                                "not support IcePatch2; install the files on the node by other means",
                                                 server.id, application)},
                 admin_failure::not_patched);
 }

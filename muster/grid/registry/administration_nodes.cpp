@@ -135,8 +135,9 @@ void administration::take_restart_steps(const requester& caller, const std::stri
                                         const done& answer) const {
   const auto state = ports_.service.current();
   if (const auto* server = state->nodes.servers.find(id); server != nullptr && !server->status.is_enabled) {
-    return answer(refuse(
-        {errc::unavailable, "the server is disabled, so it would not start again; run `muster servers enable` first"}));
+    return answer(refuse({errc::unavailable,
+                          "the server was not restarted, because it is disabled and would not start again; run `muster "
+                          "servers enable` first"}));
   }
   const auto self = shared_from_this();
   const auto unless_failed = [answer](const std::function<void()>& next) -> done {

@@ -35,10 +35,10 @@ void administration::remove_token(const requester& caller, const std::string& na
     // that may be the very token that is being removed.
     if (!settings_.access.first_token_file.empty() &&
         is_last_of_administrators(ports_.service.current()->view.state.tokens(), name)) {
-      return finish(fail(
-          errc::conflict,
-          "'{}' is the last administrator's token; first create another with `muster token create NAME --right admin`",
-          name));
+      return finish(fail(errc::conflict,
+                         "'{}' is the last administrator's token, so it cannot be removed; first create another with "
+                         "`muster token create NAME --right admin`",
+                         name));
     }
     propose(caller, catalog::remove_token{name}, finish);
   };

@@ -197,7 +197,8 @@ result<bytes> allocations::finish_start(session::session_id caller, const Ice::I
   const auto* server = state->nodes.servers.find(table_.server_of(id));
   if (server == nullptr || server->status.pid == 0) return proxy_of(id);
   ports_.strand.post([this, caller, id] { release_now(caller, id, [](const result<void>&) {}); });
-  return fail(errc::unavailable, "server '{}' may still run for another session: {}", server->id(),
+  return fail(errc::unavailable,
+              "the allocation was cancelled, because server '{}' may still run for another session: {}", server->id(),
               outcome.error().cause.message);
 }
 

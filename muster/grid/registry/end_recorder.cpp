@@ -41,7 +41,9 @@ void end_recorder::note(const deployment::reported_server& server, bool was_repo
 void end_recorder::record(const std::string& id, instant now) {
   auto& known = servers_.at(id);
   auto detail = fmt::format("on node '{}' with {}", known.node, known.seen.last_cause);
-  if (known.unrecorded > 1) detail += fmt::format("; it has ended {} times since its last event", known.unrecorded);
+  if (known.unrecorded > 1) {
+    detail += fmt::format("; the server has exited {} times since this was last logged", known.unrecorded);
+  }
   audit_.add({.action = "server_ended", .subject = id, .detail = std::move(detail)});
   known.unrecorded = 0;
   known.allowed_at =

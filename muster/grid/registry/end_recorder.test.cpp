@@ -35,7 +35,8 @@ TEST(a_crash_loop, does_not_flood_the_event_log_and_no_end_is_lost) {
   recorder.turn(reported, {}, recorder.next_deadline());
   audit.flush();
   ASSERT_EQ(events.size(), 6);
-  EXPECT_EQ(events.back().detail, "on node 'a' with exit code 3; it has ended 95 times since its last event");
+  EXPECT_EQ(events.back().detail,
+            "on node 'a' with exit code 3; the server has exited 95 times since this was last logged");
 }
 
 }  // namespace

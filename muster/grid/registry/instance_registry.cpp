@@ -62,7 +62,7 @@ result<void> instance_registry::admit(const requester& caller, catalog::service_
   auto& record = registered->wanted;
   if (caller.is_proxied && record.instance.address.empty()) {
     return fail(errc::invalid_argument,
-                "a proxy hides the caller's address, so the registration must include the instance's address");
+                "an HTTP proxy hides the caller's address, so the registration must include the instance's address");
   }
   record.caller = public_address_of(caller, ports_.publisher.own_endpoints());
   if (auto valid = check_rules(record); !valid) return valid;

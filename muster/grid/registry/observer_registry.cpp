@@ -34,7 +34,9 @@ void observer_registry::turn() {
   for (const auto& pending : std::exchange(requests_, {})) admit(pending);
   auto effects = feed_.poll_ready();
   for (const auto id : effects.overflowed) {
-    drop(id, "the observer does not keep up, and its queue is full (Muster.Registry.ObserverQueueMax)");
+    drop(id,
+         "the observer was unsubscribed, because it does not keep up, and its queue is full "
+         "(Muster.Registry.ObserverQueueMax)");
   }
   for (auto& delivery : effects.deliveries) deliver(std::move(delivery));
 }

@@ -213,7 +213,8 @@ void registrar::take_forwarded(replication::peer_id from, Registration registrat
     if (!driver_.replica().is_active_slave(from)) {
       return done(tl::unexpected<registration_refusal>{
           {registration_failure::unavailable,
-           "only an active slave of this master may forward a registration; try again when the slave has caught up"}});
+           "the master has rejected the registration, because the replica that forwarded it is not an active slave; "
+           "try again when the slave has caught up"}});
     }
     if (auto allowed = check_caller(registration); !allowed) return done(std::move(allowed));
     if (!pass_to_node(registration, done)) register_on_master(std::move(registration), std::move(done));

@@ -10,8 +10,9 @@ void replica_inspections::inspect(const std::string& replica, node_protocol::ins
   auto forward = [this, replica, request = std::move(request), done] {
     if (const auto slave = driver_.replica().slave_peer(replica)) return peers_.inspect(*slave, request, done);
     done(fail(errc::outcome_unknown,
-              "replica '{0}' is not a slave of '{1}'; open a session with the master or with '{0}'", replica,
-              own_name_));
+              "the request cannot be forwarded, because replica '{0}' is not a slave of '{1}'; open a session with the "
+              "master or with '{0}'",
+              replica, own_name_));
   };
   post(std::move(forward), done);
 }

@@ -137,10 +137,10 @@ result<void> role_keeper::check_against_nodes() const {
     return fmt::format("'{}'{}", fmt::join(names.begin(), end, "', '"), end == names.end() ? "" : " and more");
   };
   return fail(errc::conflict,
-              "'{}' stays a slave: it has the changes up to {}, but those up to {} are known to node {}{}; promote a "
-              "replica that has them, or use --force to discard them",
+              "'{}' stays a slave: it has the changes up to serial {}, but those up to serial {} are known to node "
+              "{}{}; promote a replica that has them, or use --force to discard them",
               ports_.publisher.own_endpoints().published.name, fork, seen, first_few(witnesses),
-              servers.empty() ? "" : ", and they deploy or update server " + first_few(servers));
+              servers.empty() ? "" : ", and the missing changes deploy or update server " + first_few(servers));
 }
 
 // Rejects the promotion if a node before 0.5.0 runs a server that this replica's database lacks. Such a node cannot
@@ -209,7 +209,7 @@ void role_keeper::retire(const std::string& name, done answer) {
       return answer(fail(errc::not_found, "no replica is named '{}'; see `muster replicas list`", name));
     }
     if (found->presence != problems::replica_presence::missing) {
-      return answer(fail(errc::conflict, "replica '{}' is running; stop it first", name));
+      return answer(fail(errc::conflict, "replica '{}' is running, so it cannot be forgotten; stop it first", name));
     }
     auto& replica = ports_.driver.replica();
     const auto known = *std::ranges::find(replica.known_replicas(), name, &replication::replica_info::name);

@@ -121,11 +121,13 @@ void rollout_driver::finish(rollout::ending answers) {
   const bool goes_on = is_unfinished && logged != nullptr && logged->content->stage == catalog::rollout_stage::running;
   if (goes_on) {
     completed = undone =
-        fail(errc::outcome_unknown, "the rollout will continue when a master accepts changes again, and {}: {}",
+        fail(errc::outcome_unknown,
+             "the rollout will continue when a master accepts changes again ({}); the cause of the pause: {}",
              progress_text(*logged->content), completed.error().message);
   } else if (is_unfinished && application != nullptr && application->rollout) {
     completed = undone =
-        fail(completed.error().code, "the rollout is interrupted until `muster app resume` or `undo`, and {}: {}",
+        fail(completed.error().code,
+             "the rollout is interrupted until you run `muster app resume` or `muster app undo` ({}); the cause: {}",
              progress_text(*application->rollout), completed.error().message);
   }
   if (!completed && !goes_on && (record().switched != 0 || core_.current_direction() == rollout::direction::back)) {

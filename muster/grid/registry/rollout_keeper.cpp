@@ -21,7 +21,7 @@ constexpr duration takeover_interval = std::chrono::seconds{2};
 result<void> check_new_id(const published_state& state, const std::string& id) {
   if (id.size() > rollout_id_bytes_max || !is_word_with("-_", id)) {
     return fail(errc::invalid_argument,
-                "the id of a rollout may have only up to {} letters, digits, hyphens and underscores",
+                "the rollout id is invalid; use at most {} letters, digits, hyphens and underscores",
                 rollout_id_bytes_max);
   }
   if (state.view.state.rollouts().get(id) == nullptr) return {};
@@ -60,7 +60,9 @@ result<rollout::record> plan_update(const administration& owner, const service& 
   const rollout_view grid{owner, target.get()};
   auto planned = rollout::plan(std::move(record), ids, grid);
   const auto found = planned ? rollout::predict_obstacle(*planned, grid.changes(), grid) : std::nullopt;
-  if (found) return fail(errc::conflict, "this update cannot roll, because {}", to_string(*found));
+  if (found) {
+    return fail(errc::conflict, "this update cannot roll out one server at a time, because {}", to_string(*found));
+  }
   return planned;
 }
 
@@ -91,7 +93,8 @@ void rollout_keeper::update(const requester& caller, const shared_descriptor& ta
     if (application != nullptr && (application->rollout || (driver && !driver->record().is_restart()))) {
       return refuse_after_barrier(
           {errc::conflict,
-           fmt::format("application '{}' has an unfinished rollout; use `muster app resume` or `undo`", name)},
+           fmt::format("application '{}' has an unfinished rollout; use `muster app resume` or `muster app undo`",
+                       name)},
           answer);
     }
     auto planned =

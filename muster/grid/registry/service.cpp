@@ -59,7 +59,9 @@ result<void> check_feature(const deployment::server_feature& feature, const cata
   for (const auto& node : nodes_that_need(feature, change, state->view.state)) {
     if (!replicas_are_new) return replicas_are_new;
     if (!old_nodes.contains(node)) continue;
-    return fail(errc::incompatible, "node '{}' is too old for a server's {}; upgrade it", node, feature.name);
+    return fail(errc::incompatible,
+                "node '{}' is too old for a server's {}, which this change uses; upgrade Muster on that node", node,
+                feature.name);
   }
   return {};
 }
@@ -446,12 +448,13 @@ void service::retire_agent(const std::string& name, std::function<void(const res
     const auto state = current();
     const auto* node = state->nodes.activity.nodes.find(name);
     if (node != nullptr && node->presence == locator::node_presence::responsive) {
-      return done(fail(errc::conflict, "node '{}' is running; stop it first", name));
+      return done(fail(errc::conflict, "node '{}' is running, so it cannot be forgotten; stop it first", name));
     }
     for (const auto& server : state->view.state.servers()) {
       if (server.entry.node != name) continue;
-      return done(
-          fail(errc::conflict, "server '{}' is deployed on node '{}'; move or remove it first", server.id(), name));
+      return done(fail(errc::conflict,
+                       "server '{}' is deployed on node '{}'; move or remove that server before you forget the node",
+                       server.id(), name));
     }
     // Answer after this turn has published the change.
     strand_.post([done, outcome = agents_.roster().forget(name)] { done(outcome); });

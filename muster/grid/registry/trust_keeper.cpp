@@ -51,7 +51,9 @@ result<void> trust_keeper::revoke_here(const requester& caller, const std::strin
   // Refuse to revoke the master. Compare with the last known master, because a slave without a master may merely be
   // partitioned from it.
   if (name == ports_.publisher.current()->last_master_name && entry.second >= newest_ms) {
-    return fail(errc::conflict, "'{}' is the master; first promote another replica with `muster replicas promote`",
+    return fail(errc::conflict,
+                "'{}' is the master, so its certificate cannot be revoked; first promote another replica with `muster "
+                "replicas promote`",
                 name);
   }
   if (auto valid = trust::check_entry(revoked_, entry, now_ms); !valid) return valid;

@@ -22,7 +22,8 @@ result<void> check_not_metadata(const config::ip_address& address) {
   static const std::array addresses{config::parse_ip_address("100.100.100.200").value(),
                                     config::parse_ip_address("100.96.0.96").value()};
   if (std::ranges::count(addresses, address) == 0) return {};
-  return fail(errc::permission_denied, "a check may not call {}, where a cloud serves metadata", to_text(address));
+  return fail(errc::permission_denied, "a check may not call {}, the address of a cloud provider's metadata service",
+              to_text(address));
 }
 
 /// Whether a connection to `target` and `port` could reach the arbiter at `url`. A machine has many addresses and
@@ -56,13 +57,14 @@ result<void> may_call(const config::ip_address& target, const catalog::check_ori
   if (target.is_loopback() && !shares_machine) {
     return fail(errc::permission_denied,
                 "no replica runs on the caller's machine, so none can reach its loopback address {}; register at an "
-                "agent or a replica there, give the instance's own address, or use a TTL",
+                "agent or a replica there, give the instance's own address, or use a TTL check",
                 to_text(target));
   }
   const bool is_caller = target == config::parse_ip_address(origin.address) || (shares_machine && own.has(target));
   if ((is_caller && settings.checks_callers) || is_in_any(settings.check_networks, target)) return {};
   return fail(errc::permission_denied,
-              "the master may not call {}; add its network to Muster.Registry.Services.CheckNetworks, or use a TTL",
+              "the master may not call {} for a health check; add that address's network to "
+              "Muster.Registry.Services.CheckNetworks, or use a TTL check",
               to_text(target));
 }
 
@@ -89,7 +91,8 @@ result<void> agent_may_call(const config::ip_address& target, std::uint16_t port
   }
   if (is_in_any(settings.check_networks, target)) return {};
   return fail(errc::permission_denied,
-              "the agent may not call {}; add its network to Muster.Agent.Services.CheckNetworks, or use a TTL",
+              "the agent may not call {} for a health check; add that address's network to "
+              "Muster.Agent.Services.CheckNetworks, or use a TTL check",
               to_text(target));
 }
 

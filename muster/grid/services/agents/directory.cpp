@@ -28,7 +28,8 @@ result<void> directory::handle_report(const std::string& agent, versioned_report
                 "compatible versions of Muster");
   }
   if (is_new && agents_.size() >= agents_max) {
-    return fail(errc::limit_exceeded, "this replica has reached its limit of {} agents", agents_max);
+    return fail(errc::limit_exceeded,
+                "the replica cannot accept another agent, because it has reached its limit of {} agents", agents_max);
   }
   if (report.host) {
     report.host->name = agent;  // use the name that the session has verified

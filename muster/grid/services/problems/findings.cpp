@@ -18,7 +18,8 @@ namespace {
 using locator::node_presence;
 using node_protocol::server_fault;
 
-constexpr std::string_view lost_address_cause = "probably because the replica that reports this has lost its address";
+constexpr std::string_view lost_address_cause =
+    "probably because the replica that reports this has lost its own IP address";
 
 finding kept_finding(std::string_view node, const std::map<std::string, std::string>& kept) {
   std::vector<std::string> names;
@@ -46,10 +47,12 @@ std::optional<finding> find_lost_revocation(std::string_view node, const deploym
   }
   for (const auto& entry : **stored) {
     if (trust::includes(*grid.revoked, entry)) continue;
-    return finding{kind::revocation_missing,
-                   fmt::format("node '{0}' knows that '{1}' was revoked, and this replica does not; if that revocation "
-                               "was intended, run `muster nodes revoke {3} --until {2}`",
-                               node, entry.first, entry.second, shell_word(entry.first))};
+    return finding{
+        kind::revocation_missing,
+        fmt::format(
+            "node '{0}' knows that the certificate of '{1}' was revoked, and this replica does not; if that revocation "
+            "was intended, run `muster nodes revoke {3} --until {2}`",
+            node, entry.first, entry.second, shell_word(entry.first))};
   }
   return std::nullopt;
 }
@@ -94,8 +97,9 @@ findings examine_replica(const replica_view& replica, own_address observer) {
   if (replica.lacks_master && observer == own_address::lost) {
     add(kind::no_master, fmt::format("reaches no master, {}", lost_address_cause));
   } else if (replica.lacks_master) {
-    const auto last_master =
-        replica.last_master.empty() ? "it back" : fmt::format("back the last master, '{}'", replica.last_master);
+    const auto last_master = replica.last_master.empty()
+                                 ? "the master back"
+                                 : fmt::format("back the last master, '{}'", replica.last_master);
     add(kind::no_master,
         fmt::format("reaches no master, so nothing can be changed; bring {}, or use `muster replicas promote {}`",
                     last_master, shell_word(replica.name)));
@@ -104,17 +108,17 @@ findings examine_replica(const replica_view& replica, own_address observer) {
   if (!replica.refusal.empty()) add(kind::replica_refused, "is refused by the master: " + replica.refusal);
   if (!replica.dispute.empty()) add(kind::data_differs, "has conflicting data: " + replica.dispute);
   if (!replica.undecided_tail.empty()) {
-    add(kind::changes_set_aside,
-        fmt::format("has set changes aside that the master lacks; on its machine, review them with `muster db diverged "
-                    "{}`, and then run that again with --apply or --discard",
-                    shell_word(replica.undecided_tail)));
+    add(kind::changes_set_aside, fmt::format("had changes that the master lacks, and has moved them from its database "
+                                             "to a file; on its machine, review them with `muster db diverged "
+                                             "{}`, and then run that again with --apply or --discard",
+                                             shell_word(replica.undecided_tail)));
   }
   if (replica.presence == replica_presence::behind) add(kind::slave_behind, "is still catching up with the master");
   if (replica.presence == replica_presence::missing && observer == own_address::lost) {
     add(kind::slave_missing, fmt::format("is not connected, {}", lost_address_cause));
   } else if (replica.presence == replica_presence::missing && replica.is_full) {
     add(kind::slave_missing,
-        "has left the master, because its disk or its database is full; see "
+        "has disconnected from the master, because its disk or its database is full; see "
         "docs/guide/recovery.md#the-disk-or-the-database-is-full");
   } else if (replica.presence == replica_presence::missing) {
     const std::string_view hint =
@@ -122,9 +126,9 @@ findings examine_replica(const replica_view& replica, own_address observer) {
             ? ", which runs on a copied or restored database; if the master has moved to a new address, add that "
               "address to the slave's --join or Ice.Default.Locator and restart the slave"
             : "";
-    add(kind::slave_missing,
-        fmt::format("is not connected to the master{}; if it is retired, use `muster replicas forget {}`", hint,
-                    shell_word(replica.name)));
+    add(kind::slave_missing, fmt::format("is not connected to the master{}; check its process and the network, or if "
+                                         "it is retired, use `muster replicas forget {}`",
+                                         hint, shell_word(replica.name)));
   }
   if (replica.ignores_revocations) {
     add(kind::revocation_missing, "is too old to refuse revoked certificates; upgrade it");

@@ -117,7 +117,7 @@ void problem_tracker::update_move() {
   for (const auto& [node, groups] : groups_of_node_) {
     if (!is_unmoved(node)) continue;
     const bool has_left = state_.grid.seen_nodes.find(node) != nullptr;
-    unmoved.push_back(fmt::format("'{}'{}", node, has_left ? " (it has moved back, or is down)" : ""));
+    unmoved.push_back(fmt::format("'{}'{}", node, has_left ? " (it has returned to IceGrid, or is down)" : ""));
   }
   const auto& trouble = *state_.move_trouble;
   auto text = fmt::format("these nodes have not moved from IceGrid: {}{}{}", fmt::join(unmoved, ", "),
