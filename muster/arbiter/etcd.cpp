@@ -93,9 +93,10 @@ class etcd_back_end final : public back_end {
     // contain a port number or a part of the request.
     if (const auto text = response.text_at("/message"); text.starts_with("etcdserver:")) return response.failure(text);
     if (body.starts_with("CommonName")) {
-      return response.failure("with authentication, etcd refuses a client certificate that has a common name");
+      return response.failure(
+          "with authentication, etcd refuses a client certificate that has a common name; use one without a CN");
     }
-    return response.failure("no answer from etcd's JSON gateway");
+    return response.failure("no valid answer from etcd's JSON gateway");
   }
 
   /// Sends a request to etcd. After a failure that the login token may have caused, clears the token.

@@ -27,7 +27,8 @@ result<record> failover::call(const request& wanted) {
     if (failure.code == errc::conflict) {
       if (!may_have_written) return fail(failure);
       return fail(errc::outcome_unknown,
-                  "the arbiter's record has changed; this write may have succeeded, but its answer was lost");
+                  "a write to the arbiter may have succeeded: its answer was lost, and the retry found that the record "
+                  "has changed");
     }
     may_have_written |= wanted.replacement && failure.code == errc::outcome_unknown;
     failures[preferred_] = fmt::format("at {}: {}", settings_.endpoints[preferred_], failure.message);

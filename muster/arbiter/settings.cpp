@@ -36,7 +36,7 @@ result<void> check_transport(const options& settings) {
     const auto parsed = parse_endpoint(url);
     if (!parsed) return fail(parsed.error());
     if (parsed->has_tls != uses_tls(settings)) {
-      return fail(errc::invalid_argument, "the arbiter's endpoints mix http and https; use one of them for all");
+      return fail(errc::invalid_argument, "the arbiter's endpoints mix http and https; use the same scheme for all");
     }
   }
   if (settings.cert_file.empty() != settings.key_file.empty()) {
@@ -58,7 +58,8 @@ result<void> check_transport(const options& settings) {
 
 result<options> complete_for_etcd(options settings) {
   if (!settings.token_file.empty() || !settings.kubernetes_namespace.empty()) {
-    return fail(errc::invalid_argument, "the arbiter etcd takes no token file or namespace; they are for kubernetes");
+    return fail(errc::invalid_argument,
+                "the arbiter etcd takes no token file or namespace; remove these settings, which are for kubernetes");
   }
   if (auto checked = check_transport(settings); !checked) return fail(checked.error());
   if (settings.user.empty() != settings.password_file.empty()) {
@@ -126,7 +127,8 @@ result<options> complete_options(options settings, const pod_environment& pod) {
   if (settings.kind != "etcd" && settings.kind != "kubernetes") {
     return fail(errc::invalid_argument, "the arbiter's kind is '{}', but must be etcd or kubernetes", settings.kind);
   }
-  if (settings.key.empty()) return fail(errc::invalid_argument, "the arbiter needs a key, which names its record");
+  if (settings.key.empty())
+    return fail(errc::invalid_argument, "the arbiter needs a key, which names its record, but the key is empty");
   if (settings.kind == "etcd") return complete_for_etcd(std::move(settings));
   return complete_for_kubernetes(std::move(settings), pod);
 }

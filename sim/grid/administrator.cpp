@@ -22,7 +22,7 @@ std::string refusal_of(const registry::admin_result<void>& outcome) {
 bool has_no_effect(const error& cause, bool has_arbiter) {
   // The arbiter's record already names the replica then.
   if (has_arbiter && cause.message.find("cannot store its role") != std::string::npos) return false;
-  return cause.code == errc::conflict || cause.message.ends_with("has stepped down");
+  return cause.code == errc::conflict || cause.message.find("cannot carry out a promotion now") != std::string::npos;
 }
 
 }  // namespace

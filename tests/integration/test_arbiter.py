@@ -71,7 +71,7 @@ class ThreeMembers(PortTests, unittest.TestCase):
         self.assertRaises(BlockingIOError, listener.accept)
 
     def test_another_kind_of_server_is_not_taken_for_an_empty_arbiter(self):
-        for response, reason in ((b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}", "no answer from etcd"),
+        for response, reason in ((b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}", "no valid answer from etcd"),
                                  (b"HTTP/1.1 200 OK\r\nContent-Length: 2000000\r\n\r\n{}", "the answer is too large"),
                                  (b"SSH-2.0-server\r\n\r\n", "the answer is not HTTP")):
             self.assertIn(reason, self.port(endpoints=[self.serve_once(lambda _: response)]).read()["message"])

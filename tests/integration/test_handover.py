@@ -70,7 +70,7 @@ class HandoverTest(ServiceTest):
             replica.start(wait=False)
         self.wait_master(self.a, slaves=1)
         self.b.start("--initdb-from-replica", "Master")
-        self.assertIn("copies this database", self.a.log())
+        self.assertIn("has begun to copy this replica's database", self.a.log())
         for replica in self.grid.replicas:
             replica.stop()
         self.b.replica_name = "Master"

@@ -135,7 +135,7 @@ class MaintenanceTest(TakeoverTest):
             self.assertIn("has no arbiter", self.muster("replicas", "pause", status=1))
             self.restart_each([*slaves, master], arbiter)
             self.assertIs(self.settle()[0], master)
-            self.assertIn("adopts the arbiter", last_takeover(master))
+            self.assertIn("starts to use the arbiter", last_takeover(master))
             master.kill()
             self.settle()
             master, *slaves = self.start_all()
@@ -172,7 +172,7 @@ class SettingsTest(unittest.TestCase):
         file = replica.write_configuration(replica.configuration())
         for option, advice in (
                 (f"{arbiter}=consul", "expected etcd or kubernetes"),
-                (f"{arbiter}=", "or remove both"),
+                (f"{arbiter}=", "or remove the endpoints"),
                 (f"{arbiter}.Endpoints=", f"set {arbiter}.Endpoints"),
                 (f"{arbiter}.Endpoints={address}", "http://"),
                 (f"{arbiter}.CAs=absent.pem", "absent.pem"),

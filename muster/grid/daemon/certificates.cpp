@@ -172,7 +172,8 @@ result<key_pair> read_authority(const std::filesystem::path& folder) {
   auto key = read_pem<owned_key>(folder / authority_key_file, PEM_read_bio_PrivateKey, "unencrypted key");
   if (!certificate || !key) {
     const auto& cause = certificate ? key.error() : certificate.error();
-    return fail(cause.code, "{}; `muster tls authority` creates a CA's directory", cause.message);
+    return fail(cause.code, "{}; name the directory of an existing CA, or create a CA with `muster tls authority`",
+                cause.message);
   }
   if (X509_check_ca(certificate->get()) == 0 || X509_check_private_key(certificate->get(), key->get()) != 1) {
     return fail(errc::invalid_argument, "in '{}', {} is not a CA certificate, or does not match the key {}",
@@ -209,7 +210,7 @@ result<certificate_content> content_for(const certificate_order& order, const st
   const auto& name = order.identity.name;
   if (!is_plain_host_name(name) || name.size() > name_size_max) {
     return fail(errc::invalid_argument,
-                "a machine's name must be a host name of 1 to 64 letters, digits, '-', '_' and '.'");
+                "invalid name: a machine's name must be a host name of 1 to 64 letters, digits, '-', '_' and '.'");
   }
   std::string alternative_names;
   for (const auto& host : hosts) {

@@ -129,7 +129,9 @@ result<std::string> own_program::ask(question asked, bool has_unusable_certifica
   if (!line) ::kill(child, SIGKILL);
   ::waitpid(child, nullptr, 0);
   if (!line) {
-    return fail(errc::unavailable, "the trial run of '{}' did not finish in time, and was killed", path_.string());
+    return fail(errc::unavailable,
+                "the trial run of '{}', which checks it before a reload, did not finish in time and was killed",
+                path_.string());
   }
   return *std::move(line);
 }

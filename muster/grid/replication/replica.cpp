@@ -28,7 +28,8 @@ result<void> check_options(const options& options) {
   if (options.batch_changes_max == 0 || options.message_bytes_max == 0 || options.snapshot_window_chunks == 0 ||
       options.sessions_max == 0) {
     return fail(errc::invalid_argument,
-                "a limit of the replication protocol is 0, so nothing could be sent: use 1 or more");
+                "a limit of the replication protocol is 0; set `batch_changes_max`, `message_bytes_max`, "
+                "`snapshot_window_chunks` and `sessions_max` to 1 or more");
   }
   if (options.initdb_from_replica && options.initdb_from_replica->empty()) {
     return fail(errc::invalid_argument, "--initdb-from-replica needs the name of a replica");
@@ -85,7 +86,9 @@ class replica::state {
   /// the old command would undo the new one.
   [[nodiscard]] result<void> check_not_from_backlog(instant now) const {
     if (now >= backlog_ends_at || !shared.options.has_arbiter) return {};
-    return fail(errc::unavailable, "replica '{}' was suspended, so this command may be outdated; run it again",
+    return fail(errc::unavailable,
+                "replica '{}' was suspended, and has rejected this command because it may be outdated; run it again if "
+                "it is still needed",
                 shared.options.name);
   }
 

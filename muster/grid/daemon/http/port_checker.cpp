@@ -223,9 +223,9 @@ class check_attempt : public std::enable_shared_from_this<check_attempt> {
   /// Returns the error text for a check that got no response.
   [[nodiscard]] std::string explain(CURLcode code) const {
     if (!has_allowed_address_ && !refusal_.empty()) return refusal_;
-    if (header_bytes_ > header_bytes_max) return "the answer's header is too long";
+    if (header_bytes_ > header_bytes_max) return "the HTTP response's header is too long";
 #if CURL_AT_LEAST_VERSION(8, 6, 0)
-    if (code == CURLE_TOO_LARGE) return "the answer's header is too long";
+    if (code == CURLE_TOO_LARGE) return "the HTTP response's header is too long";
 #endif
     if (code == CURLE_OPERATION_TIMEDOUT) return timeout_text();
     if (code == CURLE_HTTP2) return "the answer is not HTTP/2";

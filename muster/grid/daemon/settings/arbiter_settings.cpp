@@ -25,18 +25,18 @@ result<arbiter::options> read_arbiter_settings(value_reader& reader, const std::
   if (!reader.outcome()) return fail(reader.outcome().error());
   if (out.kind.empty()) {
     if (out.endpoints.empty()) return out;
-    return fail(
-        errc::invalid_argument,
-        "Muster.Registry.Arbiter.Endpoints={}: set Muster.Registry.Arbiter to etcd or kubernetes, or remove both",
-        reader.raw("Muster.Registry.Arbiter.Endpoints"));
+    return fail(errc::invalid_argument,
+                "Muster.Registry.Arbiter.Endpoints={}: the kind of arbiter is missing; set Muster.Registry.Arbiter to "
+                "etcd or kubernetes, or remove the endpoints",
+                reader.raw("Muster.Registry.Arbiter.Endpoints"));
   }
   if (out.kind != "etcd" && out.kind != "kubernetes") {
     return fail(errc::invalid_argument, "Muster.Registry.Arbiter={}: expected etcd or kubernetes", out.kind);
   }
   if (out.kind == "etcd" && out.endpoints.empty()) {
-    return fail(
-        errc::invalid_argument,
-        "Muster.Registry.Arbiter=etcd: set Muster.Registry.Arbiter.Endpoints, for example to http://127.0.0.1:2379");
+    return fail(errc::invalid_argument,
+                "Muster.Registry.Arbiter=etcd: the address of etcd is missing; set Muster.Registry.Arbiter.Endpoints, "
+                "for example to http://127.0.0.1:2379");
   }
   if (out.key.empty()) out.key = in_lower_case(instance_name);
   return out;

@@ -170,7 +170,8 @@ void property_sources::add_file(std::string_view file, std::string_view text) {
     } else if (name.empty()) {
       warnings_.push_back(location + ": the line has no effect, because it has no name before '='");
     } else if (name == "Ice.Config") {
-      warnings_.push_back(location + ": Ice.Config has no effect in a file; use --Ice.Config=FIRST,SECOND");
+      warnings_.push_back(location +
+                          ": Ice.Config has no effect in a file; to load several files, use --Ice.Config=FIRST,SECOND");
     } else {
       if (values.contains(name) && values[name] != *value) {
         warnings_.push_back(

@@ -55,7 +55,7 @@ result<void> check_arbiter(const registry_settings& settings) {
       std::ranges::count(settings.master_names, settings.replica_name) == 0) {
     return fail(errc::invalid_argument,
                 "Muster.Registry.MasterNames={}: with an arbiter and IceGrid.Registry.RequireReplicaCertCN, it must "
-                "name {} too",
+                "name {} too, because any replica may become the master",
                 fmt::join(settings.master_names, ","), settings.replica_name);
   }
   return {};

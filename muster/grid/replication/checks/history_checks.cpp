@@ -50,8 +50,8 @@ bool gives_way(const self_description& other, const self_description& self, cons
 std::string copy_message(const self_description& original) {
   return fmt::format(
       "this replica runs on a restored or copied database, and '{0}' is the master of the original. To join '{0}', "
-      "start this one once with --initdb-from-replica {0}, which saves its own changes to a file. To give up the later "
-      "changes of '{0}' instead, stop it and restart this one with --force",
+      "start this replica once with --initdb-from-replica {0}, which saves this replica's own changes to a file. To "
+      "discard the later changes of '{0}' instead, stop '{0}' and restart this replica with --force",
       original.name);
 }
 

@@ -79,7 +79,7 @@ struct start_verdict {
   /// The first sentence of `refused`, followed by the remedy for a failed promotion.
   [[nodiscard]] std::string cause_for_promotion(bool is_forced) const {
     const bool is_only_ahead = !is_forced && conflicting_replica->role == role::slave;
-    return cause() + (is_only_ahead ? "; promote that replica, or give its changes up with --force" : "");
+    return cause() + (is_only_ahead ? "; promote that replica, or discard its newer changes with --force" : "");
   }
 };
 

@@ -47,7 +47,8 @@ claim_verdict check_listed_claim(const candidacy& slave, prng& random) {
     // replicas, and fail if that replica answers.
     if (!slave.others) return std::nullopt;
     if (std::ranges::count(*slave.others, record.holder, listing_of) != 0) {
-      return fail(errc::conflict, "'{}' is being promoted; try again", record.holder.name);
+      return fail(errc::conflict, "'{}' is being promoted; try again when that promotion has finished",
+                  record.holder.name);
     }
   }
   if (slave.reason == election_reason::promotion && would_stop_working_grid(slave)) {
@@ -93,13 +94,13 @@ claim_verdict check_sole_claim(const candidacy& slave, prng& random) {
   // A master that uses an arbiter for the first time keeps its term. It can then repeat the claim if it crashes before
   // it has stored its disk id.
   if (slave.reason == election_reason::none) {
-    return claim{next, "it was already the master, and now adopts the arbiter"};
+    return claim{next, "it was already the master, and now starts to use the arbiter"};
   }
   const auto highest =
       std::max({next.term.number, slave.furthest.terms.current().number, slave.record ? slave.record->term.number : 0});
   next.term = term::begun_by(start.force ? term_origin::decision : term_origin::promotion,
                              std::max(highest + 1, verdict.new_term_number.value_or(0)), random);
-  return claim{next, "an operator has promoted it, although the arbiter does not list it"};
+  return claim{next, "an operator has promoted it, although the arbiter does not list it as in sync"};
 }
 
 /// Whether this replica last ran as a master without an arbiter, and no slave has taken over since.
@@ -172,10 +173,11 @@ result<void> check_against_others(const candidacy& slave) {
   const bool lacks_changes = slave.furthest.terms.current() == slave.record->term &&
                              slave.furthest.acknowledged > fork_point(slave.self.history, slave.furthest);
   if (!lacks_changes || !slave.record->vouches_for(slave.self)) return {};
-  return fail(errc::conflict,
-              "the arbiter lists this replica, but it lacks acknowledged changes up to {} that another replica has; "
-              "promote that replica instead",
-              slave.furthest.acknowledged);
+  return fail(
+      errc::conflict,
+      "the arbiter lists this replica as in sync, but it lacks acknowledged changes up to {} that another replica has; "
+      "promote that replica instead",
+      slave.furthest.acknowledged);
 }
 
 }  // namespace

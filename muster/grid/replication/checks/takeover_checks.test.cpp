@@ -64,7 +64,7 @@ TEST_F(a_candidate, does_not_depose_the_winner_of_a_simultaneous_promotion_unles
   auto& winner = others->emplace_back();
   winner.name = "a";
   winner.disk = record->holder.disk;
-  EXPECT_EQ(verdict(election_reason::promotion), "'a' is being promoted; try again");
+  EXPECT_EQ(verdict(election_reason::promotion), "'a' is being promoted; try again when that promotion has finished");
   others.reset();
   EXPECT_EQ(verdict(election_reason::promotion), "waits");
 }

@@ -27,7 +27,7 @@ struct condition_writer {
     return fmt::format(
         "master '{}' runs on a copied or restored database at an unknown address{}, so '{}' does not follow it; if it "
         "has moved there for good, add that address to this replica's --join or Ice.Default.Locator and restart it, or "
-        "else stop the copy",
+        "else stop that master",
         copy.master, copy.location, name);
   }
   std::string operator()(const conditions::storage_failed& failure) const {
@@ -47,8 +47,9 @@ struct condition_writer {
   }
   std::string operator()(const conditions::awaits_bootstrap&) const {
     return fmt::format(
-        "server '{}' is empty, and has found no server with data; to create a new grid, run `muster bootstrap` once on "
-        "one server; if the grid has existed before, start its other servers or restore a backup instead",
+        "server agent '{}' is empty, and has found no server agent with data; to create a new grid, run `muster "
+        "bootstrap` once on one server agent; if the grid has existed before, start its other server agents or restore "
+        "a backup instead",
         name);
   }
   // These conditions already contain their full text. The check that detects them builds it, because the same text is

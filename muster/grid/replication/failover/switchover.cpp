@@ -22,8 +22,9 @@ void switchover_runner::leave_full_disk(instant now) {
   if (!refusal || refusal->at <= shared_.memory.ignores_full_disk_until || arbiter_.is_unreachable()) return;
   const auto successor = slave_with_room();
   if (!successor) return;
-  shared_.report(event_kind::storage_refused, shared_.options.name,
-                 fmt::format("{}; so it hands over to '{}'", shared_.text_of(*refusal), *successor));
+  shared_.report(
+      event_kind::storage_refused, shared_.options.name,
+      fmt::format("{}; it therefore hands the master role over to '{}'", shared_.text_of(*refusal), *successor));
   shared_.memory.ignores_full_disk_until = now + shared_.options.takeover_timeout;
   shared_.operation.begin(operations::switchover{.successor = *successor, .is_for_full_disk = true});
 }
@@ -48,9 +49,10 @@ void switchover_runner::handle_confirmation(const result<void>& outcome, instant
   if (!is_in(stage::confirming)) return;
   if (!outcome) return shared_.operation.finish(outcome);
   if (std::ranges::count(arbiter_.record()->names(), running()->successor) != 0) return begin_draining(now);
-  shared_.operation.finish(
-      fail(errc::conflict, "the arbiter does not list '{}' as in sync; check Muster.Registry.Arbiter on that replica",
-           running()->successor));
+  shared_.operation.finish(fail(errc::conflict,
+                                "the arbiter does not list '{}' as in sync, so the switchover is cancelled; check "
+                                "Muster.Registry.Arbiter on that replica",
+                                running()->successor));
 }
 
 void switchover_runner::begin_draining(instant now) {
@@ -106,7 +108,7 @@ error switchover_runner::successor_lags() const {
 
 std::optional<error> switchover_runner::reason_to_refuse_changes() const {
   if (!is_in(stage::draining) && !is_resigning()) return std::nullopt;
-  return error{errc::not_master, fmt::format("master '{}' is handing over to '{}': try again there",
+  return error{errc::not_master, fmt::format("master '{}' is handing over to '{}': try again at the new master",
                                              shared_.options.name, running()->successor)};
 }
 

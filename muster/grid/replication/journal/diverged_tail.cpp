@@ -62,7 +62,8 @@ result<diverged_tail> decode_tail(byte_view file) {
       file.size() >= magic.size() &&
       std::ranges::equal(magic, file.first(magic.size()), {}, [](char c) { return static_cast<std::uint8_t>(c); });
   if (!has_magic || file.size() < magic.size() + 1 + checksum_bytes) {
-    return fail(errc::corrupt, "this file does not contain diverged changes");
+    return fail(errc::corrupt,
+                "this file does not contain diverged changes; expected a replica's diverged-*.tail file");
   }
   if (file[magic.size()] != format_version) {
     return fail(errc::incompatible,

@@ -67,7 +67,8 @@ std::optional<log_shipper::objection> log_shipper::reason_to_refuse(const open& 
     }
   }
   if (sessions_.size() >= shared_.options.sessions_max) {
-    return objection{refusal::not_ready, fmt::format("replica '{}' already serves {} replicas, which is its limit",
+    return objection{refusal::not_ready, fmt::format("replica '{}' already serves {} replicas, which is its limit; to "
+                                                     "allow more, raise Muster.Registry.SlavesMax",
                                                      self.name, sessions_.size())};
   }
   return std::nullopt;
@@ -153,14 +154,12 @@ void log_shipper::admit(peer_id from, const open& received, const follow_verdict
                            : fmt::format("using a snapshot at change {} or later", shared_.history().last);
   if (received.purpose == open_purpose::copy) {
     shared_.report(event_kind::slave_opened, slave.info.name,
-                   fmt::format("replica '{}' copies this database", slave.info.name));
+                   fmt::format("replica '{}' has begun to copy this replica's database", slave.info.name));
   } else {
     shared_.journal.mark_term_followed(now);  // a slave now depends on this term, so it cannot be undone
-    shared_.report(
-        event_kind::slave_opened, slave.info.name,
-        fmt::format(
-            "slave '{}' catches up {}{}", slave.info.name, method,
-            verdict.has_tail ? "; it saves and drops its own changes that no other replica has acknowledged" : ""));
+    shared_.report(event_kind::slave_opened, slave.info.name,
+                   fmt::format("slave '{}' catches up {}{}", slave.info.name, method,
+                               verdict.has_tail ? "; it saves its unreplicated changes to a file and drops them" : ""));
     shared_.journal.remember_replica(slave.info, now);
   }
   answer_open(sessions_.emplace(slave.id, std::move(slave)).first->second);

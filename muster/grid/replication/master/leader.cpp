@@ -12,7 +12,7 @@ void leader::start(instant now) {
   shared_.report(event_kind::master_serving, shared_.options.name,
                  fmt::format("'{}' is the master in term {} with {} changes{}", shared_.options.name,
                              shared_.history().terms.current(), shared_.history().last,
-                             shared_.options.read_only ? ", and accepts no more (--readonly)" : ""));
+                             shared_.options.read_only ? ", and accepts no more changes (--readonly)" : ""));
   slaves_.refresh_replica_set(now);
   advance(now);
 }

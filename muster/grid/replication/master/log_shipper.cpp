@@ -36,8 +36,8 @@ void log_shipper::handle_appended(peer_id from, const appended& received, instan
   if (received.last > shared_.history().last || received.last < slave->matched) {
     if (received.last > shared_.history().last) {
       close_session(*slave, refusal::cannot_apply,
-                    fmt::format("the slave acknowledges change {}, but this master has only {}", received.last,
-                                shared_.history().last),
+                    fmt::format("the slave acknowledges change {}, but this master has changes only up to {}",
+                                received.last, shared_.history().last),
                     now);
     }
     return;

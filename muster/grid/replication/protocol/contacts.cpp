@@ -49,7 +49,7 @@ result<void> contact_book::check_replicas(const std::vector<replica_info>& known
     if (!is_known || std::ranges::count(answers, name, &self_description::name) != 0) continue;
     return fail(errc::conflict,
                 "replica '{}' runs and may have newer data, but the connection to it was rejected ({}); correct the "
-                "certificates, or give its changes up with --force",
+                "certificates, or discard its newer changes with --force",
                 name, cause);
   }
   return {};

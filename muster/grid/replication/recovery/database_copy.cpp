@@ -227,7 +227,7 @@ void database_copy::retry_or_give_up(const std::string& text, instant now) {
 void database_copy::cancel() {
   if (!outcome_) {
     give_up(refusal::session_unwanted,
-            fmt::format("'{}' has cancelled its copy of the database", shared_.options.name));
+            fmt::format("replica '{}' has cancelled the transfer of the database", shared_.options.name));
   }
 }
 

@@ -115,11 +115,12 @@ result<bool> rejoin_runner::may_copy(bool is_idle, instant now) const {
   if (may_be_listed && !arbiter_.has_changed_since(progress.began_at)) {
     if (now < std::min(progress.stage_ends_at, progress.began_at + 2 * shared_.options.takeover_timeout)) return false;
     return fail(errc::unavailable,
-                "'{}' has not rejoined, because the master would then accept no changes until it can write to the "
-                "arbiter; repair the arbiter first",
+                "'{}' has not rejoined, because the master does not seem able to write to the arbiter, and a rejoin "
+                "would block all changes until it can; repair the arbiter first",
                 name);
   }
-  if (now >= progress.stage_ends_at) return fail(errc::unavailable, "replica '{}' is busy; try again", name);
+  if (now >= progress.stage_ends_at)
+    return fail(errc::unavailable, "replica '{}' is busy, so the rejoin has not begun; try again", name);
   return is_idle;
 }
 
@@ -127,7 +128,8 @@ void rejoin_runner::await_master(instant now) {
   if (shared_.phase() == phase::active) return shared_.operation.finish({});
   if (shared_.phase() != phase::refused && now < running()->stage_ends_at) return;
   const auto found = shared_.state_condition();
-  shared_.operation.finish(fail(errc::conflict, "'{}' has copied the master's data, but does not follow it: {}",
+  shared_.operation.finish(fail(errc::conflict,
+                                "'{}' has copied the master's data, but does not follow it as an active slave: {}",
                                 shared_.options.name, found ? shared_.text_of(*found) : "it has not caught up"));
 }
 

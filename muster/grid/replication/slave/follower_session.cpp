@@ -174,10 +174,11 @@ void follower::take_next_chunk(instant now) {
   auto chunk = receiver_->take_next();
   if (!chunk) return;
   if (chunk->is_last && chunk->history.terms != session_->master.history.terms) {
-    return handle_apply_failure(fmt::format("the snapshot of '{}' is inconsistent at '{}': its term differs from the "
-                                            "one that the master announced, so the slave will request a new snapshot",
-                                            session_->master.name, shared_.options.name),
-                                now);
+    return handle_apply_failure(
+        fmt::format("the snapshot that '{}' sent to '{}' is inconsistent: its term differs from the "
+                    "one that the master announced, so the slave will request a new snapshot",
+                    session_->master.name, shared_.options.name),
+        now);
   }
   auto step = receiver_->begin_commit(*chunk, meta_as_slave());
   if (!step) return handle_apply_failure(step.error().message, now);

@@ -25,7 +25,8 @@ std::optional<snapshot_chunk> snapshot_receiver::take_next() {
 
 result<commit> snapshot_receiver::begin_commit(const snapshot_chunk& chunk, durable_meta after) {
   const auto reject = [this](std::string_view fault, const error& cause) {
-    return fail(cause.code, "the snapshot of '{}' {} at '{}': {}", sender_, fault, shared_.options.name, cause.message);
+    return fail(cause.code, "the snapshot that '{}' sent to '{}' {}: {}", sender_, shared_.options.name, fault,
+                cause.message);
   };
   const bool is_first = chunk.index == 0;
   if (!chunk.is_last) {

@@ -12,11 +12,13 @@ result<void> check_bootstrap(const shared_state& shared, const record_watch& arb
   const auto& options = shared.options;
   const bool has_data = shared.history().has_database() || shared.journal.meta().lost;
   if (const auto holder = has_data ? options.name : shared.emptiness.replica_with_data(now)) {
-    return fail(errc::already_exists, "the grid is already bootstrapped: server '{}' has a database", *holder);
+    return fail(errc::already_exists, "the grid is already bootstrapped: replica '{}' has a database", *holder);
   }
   if (options.has_arbiter) {
-    return fail(errc::conflict, "a grid with an arbiter bootstraps itself as soon as all its servers run{}",
-                arbiter.fault() ? "; but " + shared.text_of(*arbiter.fault()) : "");
+    return fail(
+        errc::conflict,
+        "a grid with an arbiter bootstraps itself as soon as all its replicas run, and needs no `muster bootstrap`{}",
+        arbiter.fault() ? "; but " + shared.text_of(*arbiter.fault()) : "");
   }
   if (options.can_bootstrap) return {};
   return fail(errc::conflict,
@@ -37,7 +39,7 @@ void bootstrapping::observe(const self_description& other, instant now) {
   if (std::tie(shared_.options.name, shared_.incarnation) < std::tie(other.name, other.incarnation)) {
     return begin_asking(now);
   }
-  withdraw(fail(errc::conflict, "server '{}' is already bootstrapping the grid", other.name));
+  withdraw(fail(errc::conflict, "server agent '{}' is already bootstrapping the grid", other.name));
 }
 
 void bootstrapping::handle_message(peer_id from, message& received, instant now) {
@@ -56,7 +58,8 @@ void bootstrapping::advance(instant now) {
   if (!silent.empty() && !is_forced_) {
     if (const auto accepted = shared_.contacts.check_locators(); !accepted) return withdraw(accepted);
     return withdraw(fail(errc::conflict,
-                         "no server answers at `{}`; start all servers of --join, or use --force if you are sure that "
+                         "no grid was created, because no server agent answers at `{}`; start all those that --join "
+                         "lists, or use --force if you are sure that "
                          "none of them has data",
                          fmt::join(silent, "` or `")));
   }

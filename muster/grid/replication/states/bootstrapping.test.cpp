@@ -66,7 +66,7 @@ TEST(bootstrapping, waits_for_each_address_that_the_latest_search_has_resolved) 
   waiting_servers grid;
   grid.at("a").replica->handle_locators({"b", "c", "d"}, /*round=*/2);
   grid.at("a").replica->handle_locators({"b", "c"}, /*round=*/1);
-  EXPECT_THAT(grid.try_bootstrap("a"), HasSubstr("no server answers at `d`;"));
+  EXPECT_THAT(grid.try_bootstrap("a"), HasSubstr("no server agent answers at `d`;"));
   grid.at("a").replica->handle_locators({"b", "c"}, /*round=*/3);
   EXPECT_EQ(grid.try_bootstrap("a"), "");
 }
@@ -78,13 +78,13 @@ TEST(bootstrapping, does_not_advise_starting_a_server_that_rejects_the_connectio
   grid.at("a").replica->handle_contact({contact::kind::locator, "c", reach::not_reached}, /*round=*/0);
   EXPECT_THAT(grid.try_bootstrap("a"), HasSubstr("rejected (unknown CA)"));
   grid.at("a").replica->handle_contact({contact::kind::locator, "c", reach::not_reached}, /*round=*/2);
-  EXPECT_THAT(grid.try_bootstrap("a"), HasSubstr("no server answers at `c`;"));
+  EXPECT_THAT(grid.try_bootstrap("a"), HasSubstr("no server agent answers at `c`;"));
 }
 
 TEST(bootstrapping, needs_force_if_a_server_has_fallen_silent) {
   waiting_servers grid;
   grid.crash("c");
-  EXPECT_THAT(grid.try_bootstrap("a"), HasSubstr("no server answers at `c`;"));
+  EXPECT_THAT(grid.try_bootstrap("a"), HasSubstr("no server agent answers at `c`;"));
   EXPECT_EQ(grid.try_bootstrap("a", /*force=*/true), "");
   EXPECT_TRUE(grid.is("b", phase::active));
 }

@@ -51,7 +51,8 @@ result<void> commands::check_promotion_at_slave(const std::string& successor) co
                 master->name);
   }
   if (successor == name) return {};
-  return fail(errc::not_master, "'{}' reaches no master that could hand over; run the command at '{}' itself", name,
+  return fail(errc::not_master,
+              "'{}' reaches no master, so a switchover is not possible; run the command at '{}' itself", name,
               successor);
 }
 
@@ -91,7 +92,7 @@ result<void> commands::bootstrap(ticket id, bool force, instant now) {
   auto allowed = shared_.operation.check_free().and_then([&] { return check_bootstrap(shared_, parts_.arbiter, now); });
   if (!allowed) return allowed;
   if (shared_.phase() != phase::searching || !machine_.is_idle()) {
-    return fail(errc::conflict, "server '{}' is already bootstrapping or joining a grid", shared_.options.name);
+    return fail(errc::conflict, "server agent '{}' is already bootstrapping or joining a grid", shared_.options.name);
   }
   shared_.operation.begin(operations::bootstrap{}, answer(id));
   machine_.become(to::bootstrapping{force}, now);

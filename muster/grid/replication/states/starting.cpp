@@ -119,7 +119,8 @@ void starting::report_silent_replicas(const std::vector<self_description>& other
   }
   if (!silent_names.empty()) {
     shared_.report(event_kind::startup_unanswered, shared_.options.name,
-                   fmt::format("these known replicas do not answer, and one of them may have newer data: '{}'",
+                   fmt::format("this replica does not wait for the known replicas that do not answer, although they "
+                               "may have newer data; check why they are unreachable: '{}'",
                                fmt::join(silent_names, "', '")));
   }
 }
@@ -171,7 +172,8 @@ void starting::begin_term(const start_verdict& verdict) {
   const term new_term = term::begun_by(origin, *verdict.new_term_number, shared_.random);
   new_meta_.history.terms.begin(new_term, next(new_meta_.history.last));
   new_meta_.abandoned = verdict.abandoned;
-  const char* restart_cause = entry_.force ? "the start was forced" : "its successor is a slave again";
+  const char* restart_cause =
+      entry_.force ? "the start was forced" : "this master resumes, because its successor is a slave again";
   const char* reason = verdict.kind == start_kind::fresh     ? "the database is new"
                        : verdict.kind == start_kind::restart ? restart_cause
                        : is_promotion()                      ? "this replica was promoted"
@@ -242,7 +244,7 @@ void starting::finish() {
 void starting::fall_back_to_slave(const std::string& objection, instant now) {
   const auto& name = shared_.options.name;
   shared_.report(event_kind::became_slave, name,
-                 fmt::format("'{}' runs as a slave, because it may not be master: {}", name, objection));
+                 fmt::format("'{}' runs as a slave, because it is not allowed to be the master: {}", name, objection));
   if (is_promotion()) {
     const bool is_bootstrap = shared_.operation.get<operations::bootstrap>() != nullptr;
     shared_.operation.finish(fail(errc::conflict, "'{}' {}: {}", name,

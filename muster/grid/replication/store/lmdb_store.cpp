@@ -97,7 +97,7 @@ result<database_reader> prepare_database(const std::filesystem::path& directory)
   const auto kept_as =
       found->foreign_tables().empty() ? std::filesystem::path{} : unused_file_name(directory, "shared");
   if (const auto migrated = rewrite_database(*found, *part, directory, kept_as); !migrated) {
-    return fail(migrated.error().code, "the database could not be rewritten in format {}, and is unchanged: {}",
+    return fail(migrated.error().code, "the database could not be rewritten in storage format {}, and is unchanged: {}",
                 format::version, migrated.error().message);
   }
   return database_reader::open(directory);
