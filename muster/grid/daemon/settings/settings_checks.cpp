@@ -30,11 +30,12 @@ result<void> check_locator(const registry_settings& settings) {
     if (auto status = check_default_locator(locator, /*needs_endpoints=*/!settings.is_master()); !status) return status;
   }
   if (settings.is_master() || has_locator || locator.uses_discovery_plugin) return {};
-  return fail(errc::invalid_argument,
-              "Ice.Default.Locator is not set: replica {} is a slave (IceGrid.Registry.ReplicaName is not Master) and "
-              "needs it to find the master; set it to <instance>/Locator:<endpoints of the replicas>, or load the "
-              "plug-in IceLocatorDiscovery",
-              settings.replica_name);
+  return fail(
+      errc::invalid_argument,
+      "Ice.Default.Locator is not set: replica {} is a slave ({}) and needs it to find the master; set it to "
+      "<instance>/Locator:<endpoints of the replicas>, or load the plug-in IceLocatorDiscovery",
+      settings.replica_name,
+      settings.first_role.empty() ? "IceGrid.Registry.ReplicaName is not Master" : "Muster.Registry.FirstRole=slave");
 }
 
 result<void> check_arbiter(const registry_settings& settings) {

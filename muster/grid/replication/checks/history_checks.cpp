@@ -18,17 +18,34 @@ bool is_live_master(const self_description& replica) {
          replica.phase != phase::copying && replica.phase != phase::read_only;
 }
 
-std::string split_brain_message(const self_description& left, const self_description& right) {
-  return fmt::format(
-      "'{}' has term {} and '{}' has term {}: two replicas were promoted to master independently. Decide which master "
-      "to keep, and stop the other. Restart the one to keep with --force, which begins a term above both, and then the "
-      "other as a slave (its unacknowledged changes are saved to a file)",
-      left.name, left.history.terms.current(), right.name, right.history.terms.current());
+/// Why a replica must not be the master, and what the operator can do about it.
+struct conflict_message {
+  std::string cause;
+  std::string advice;
+
+  [[nodiscard]] std::string text() const { return cause + ". " + advice; }
+};
+
+conflict_message split_brain_message(const self_description& left, const self_description& right) {
+  return {fmt::format("'{}' has term {} and '{}' has term {}: two replicas were promoted to master independently",
+                      left.name, left.history.terms.current(), right.name, right.history.terms.current()),
+          "Decide which master to keep, and stop the other. Restart the one to keep with --force, which begins a term "
+          "above both, and then the other as a slave (its unacknowledged changes are saved to a file)"};
 }
 
-std::string running_master_message(const self_description& master) {
-  return fmt::format("'{}' is running as the master of term {}. Stop it first", master.name,
-                     master.history.terms.current());
+conflict_message running_master_message(const self_description& master) {
+  return {fmt::format("'{}' is running as the master of term {}", master.name, master.history.terms.current()),
+          "Stop it first"};
+}
+
+conflict_message already_running_message(std::string_view name) {
+  return {fmt::format("'{}' is already running, and --force does not stop it", name),
+          "Stop it first, or start this one as a slave with an IceGrid.Registry.ReplicaName of its own"};
+}
+
+std::string missing_changes_advice(const self_description& other) {
+  return fmt::format("Start '{}' as the master, or this one with --force, which discards the missing changes",
+                     other.name);
 }
 
 /// Whether `other` runs on a copy of the database, and will step down or follow once `self` serves.
@@ -47,28 +64,28 @@ bool gives_way(const self_description& other, const self_description& self, cons
   return is_twin && may_go_first && outranks_twin(self, other);
 }
 
-std::string copy_message(const self_description& original) {
-  return fmt::format(
-      "this replica runs on a restored or copied database, and '{0}' is the master of the original. To join '{0}', "
-      "start this replica once with --initdb-from-replica {0}, which saves this replica's own changes to a file. To "
-      "discard the later changes of '{0}' instead, stop '{0}' and restart this replica with --force",
-      original.name);
+conflict_message copy_message(const self_description& original) {
+  return {fmt::format("this replica runs on a restored or copied database, and '{}' is the master of the original",
+                      original.name),
+          fmt::format("To join '{0}', start this replica once with --initdb-from-replica {0}, which saves this "
+                      "replica's own changes to a file. To discard the later changes of '{0}' instead, stop '{0}' and "
+                      "restart this replica with --force",
+                      original.name)};
 }
 
 /// The message for a master that has been replaced. It first names the remedy that loses no data.
-std::string successor_message(const self_description& self, const self_description& other) {
+conflict_message successor_message(const self_description& self, const self_description& other) {
   const auto remedy =
       other.role == role::master
           ? std::string{"To keep all data, restart it as a slave, with an IceGrid.Registry.ReplicaName of its own"}
           : fmt::format(
                 "To keep all data, bring that master back, or start this replica once with --initdb-from-replica {}",
                 other.name);
-  return fmt::format(
-      "{} '{}' has term {}, but this replica has only term {}: another master has taken over. This replica accepts no "
-      "changes. {}. A start with --force would give up all that the grid has changed since change {}, and stop the "
-      "programs deployed since",
-      to_string(other.role), other.name, other.history.terms.current(), self.history.terms.current(), remedy,
-      fork_point(self.history, other.history));
+  return {fmt::format("{} '{}' has term {}, but this replica has only term {}: another master has taken over",
+                      to_string(other.role), other.name, other.history.terms.current(), self.history.terms.current()),
+          fmt::format("This replica accepts no changes. {}. A start with --force would give up all that the grid has "
+                      "changed since change {}, and stop the programs deployed since",
+                      remedy, fork_point(self.history, other.history))};
 }
 
 /// The message for a slave and a master with unrelated databases. It never suggests replacing data with an empty
@@ -94,17 +111,17 @@ std::string other_database_message(const self_description& slave, const self_des
 }
 
 /// Why `self` must not start as master while `other` runs; empty if it may.
-std::optional<std::string> reason_not_to_start(const self_description& self, const durable_meta& meta,
-                                               const self_description& other) {
+std::optional<conflict_message> reason_not_to_start(const self_description& self, const durable_meta& meta,
+                                                    const self_description& other) {
   if (!self.history.has_database()) {
     if (!other.history.has_database() && !is_live_master(other)) return std::nullopt;
-    return fmt::format(
-        "this replica has no database, but {} '{}' has {}. To copy its data, start once with --initdb-from-replica {}. "
-        "To begin an empty database instead, start with --force",
-        to_string(other.role), other.name,
-        other.history.has_database() ? fmt::format("one with {} changes", other.history.last)
-                                     : std::string{"created one"},
-        other.name);
+    return conflict_message{
+        fmt::format("this replica has no database, but {} '{}' has {}", to_string(other.role), other.name,
+                    other.history.has_database() ? fmt::format("one with {} changes", other.history.last)
+                                                 : std::string{"created one"}),
+        fmt::format("To copy its data, start once with --initdb-from-replica {}. To begin an empty database instead, "
+                    "start with --force",
+                    other.name)};
   }
 
   if (!other.history.has_database() || gives_way(other, self, meta)) return std::nullopt;
@@ -116,10 +133,10 @@ std::optional<std::string> reason_not_to_start(const self_description& self, con
     case relation::other_database:
       // A slave with another database will be refused later. It must not prevent this start.
       if (!is_live_master(other)) return std::nullopt;
-      return fmt::format(
-          "'{}' is a master with the same locator, but of database {}; this replica has database {}. Correct "
-          "Ice.Default.Locator or IceGrid.InstanceName of one of them, or start with --force",
-          other.name, other.history.database, self.history.database);
+      return conflict_message{
+          fmt::format("'{}' is a master with the same locator, but of database {}; this replica has database {}",
+                      other.name, other.history.database, self.history.database),
+          "Correct Ice.Default.Locator or IceGrid.InstanceName of one of them, or start with --force"};
     case relation::successor: return successor_message(self, other);
     case relation::rival:
       if (is_live_master(other)) return split_brain_message(self, other);
@@ -148,16 +165,17 @@ std::optional<std::string> reason_not_to_start(const self_description& self, con
   // that cannot be undone, they are only the changes that reached a second replica (`replicated`).
   const serial must_keep_up_to = is_takeover_final ? other.history.replicated : other.history.acknowledged;
   if (must_keep_up_to > fork) {
-    return fmt::format(
-        "{} '{}' holds acknowledged changes up to {}; this replica has them only up to {}. Start '{}' as the master, "
-        "or this one with --force, which discards the missing changes",
-        to_string(other.role), other.name, must_keep_up_to, fork, other.name);
+    return conflict_message{
+        fmt::format("{} '{}' holds acknowledged changes up to {}; this replica has them only up to {}",
+                    to_string(other.role), other.name, must_keep_up_to, fork),
+        missing_changes_advice(other)};
   }
   if (!is_takeover_final && fork == self.history.last && other.history.last > fork) {
-    return fmt::format(
-        "{} '{}' holds changes up to {}, some of which may be acknowledged; this replica has them only up to {}. Start "
-        "'{}' as the master, or this one with --force, which discards the missing changes",
-        to_string(other.role), other.name, other.history.last, fork, other.name);
+    return conflict_message{
+        fmt::format(
+            "{} '{}' holds changes up to {}, some of which may be acknowledged; this replica has them only up to {}",
+            to_string(other.role), other.name, other.history.last, fork),
+        missing_changes_advice(other)};
   }
   return std::nullopt;
 }
@@ -254,6 +272,12 @@ start_verdict check_start(const self_description& self, const durable_meta& meta
     return is_serving_master(*other) ||
            (is_starting_master(*other) && compare(self.history, other->history).is_successor());
   });
+  const auto refuse = [&out](const conflict_message& reason, const self_description& other) {
+    out.refused = reason.text();
+    out.cause = reason.cause;
+    out.conflicting_replica = &other;
+    return out;
+  };
   for (const auto* const next_other : masters_first) {
     const self_description& other = *next_other;
     const bool is_forced_read_only = options.read_only && options.force;
@@ -261,29 +285,19 @@ start_verdict check_start(const self_description& self, const durable_meta& meta
     const bool other_will_step_down = !reason && (is_predecessor(other, self) || gives_way(other, self, meta));
     if (other.name == self.name && !is_forced_read_only && !other_will_step_down) {
       // Every master is named "Master", so this branch also runs when an old master restarts and meets its successor.
-      // In that case `reason` explains the conflict better than the message below. But `reason` may recommend --force,
+      // In that case `reason` explains the conflict better than "already running". But `reason` may recommend --force,
       // so it is not used if --force is already set.
-      if (options.force) reason.reset();
-      out.refused = !reason ? fmt::format(
-                                  "'{}' is already running, and --force does not stop it. Stop it first, or "
-                                  "start this one as a slave with an IceGrid.Registry.ReplicaName of its own",
-                                  self.name)
-                            : std::move(reason);
-      out.conflicting_replica = &other;
-      return out;
+      if (options.force || !reason) reason = already_running_message(self.name);
+      return refuse(*reason, other);
     }
     if (!self.history.has_database() || other.history.database == self.history.database) {
       highest_term = std::max(highest_term, other.history.terms.current().number);
       highest_serial_of_others = std::max(highest_serial_of_others, other.history.last);
     }
     if (!reason) continue;
-    if (!options.force) {
-      out.refused = std::move(reason);
-      out.conflicting_replica = &other;
-      return out;
-    }
+    if (!options.force) return refuse(*reason, other);
     if (!out.overridden) {
-      out.overridden = std::move(reason);
+      out.overridden = reason->text();
       out.conflicting_replica = &other;
     }
   }
@@ -303,7 +317,9 @@ std::optional<std::string> reason_to_step_down(const self_description& self, con
   if (is_starting_master(other) || other.phase == phase::read_only) return std::nullopt;
   // A master on a restored or cloned database steps down for the master of the original. The exception is an original
   // older than 0.4.0 (recognized by its missing digest), which steps down itself when it meets a copy.
-  if (is_serving_master(other) && other.evidence.digest && is_stray_copy(self, other)) return copy_message(other);
+  if (is_serving_master(other) && other.evidence.digest && is_stray_copy(self, other)) {
+    return copy_message(other).text();
+  }
   if (found.copy == copy_side::other && (!has_succeeded(other, self) || self.evidence.has_active_slaves)) {
     return std::nullopt;
   }
@@ -313,8 +329,9 @@ std::optional<std::string> reason_to_step_down(const self_description& self, con
   switch (found.relation) {
     case relation::other_database:
     case relation::predecessor: return std::nullopt;
-    case relation::successor: return successor_message(self, other);
-    case relation::rival: return is_started_master ? std::optional{split_brain_message(self, other)} : std::nullopt;
+    case relation::successor: return successor_message(self, other).text();
+    case relation::rival:
+      return is_started_master ? std::optional{split_brain_message(self, other).text()} : std::nullopt;
     case relation::ahead:
       if (other.role != role::slave) break;
       return fmt::format(

@@ -64,6 +64,8 @@ struct start_verdict {
   start_kind kind{start_kind::fresh};
   /// Set if the replica must not start. The text names the other replica and says what to do.
   std::optional<std::string> refused;
+  /// The reason for the refusal alone. It omits the advice in `refused`, which applies only to a process that exits.
+  std::string cause;
   /// Set if --force overrode a refusal; the text gives its reason.
   std::optional<std::string> overridden;
   /// The replica that caused `refused` or `overridden`. Points into the `others` argument of `check_start`.
@@ -74,12 +76,10 @@ struct start_verdict {
   /// The changes of other replicas that a start with --force gives up. Stored in `durable_meta::abandoned`.
   std::optional<abandoned_history> abandoned{};
 
-  /// The first sentence of `refused`. The advice in the rest applies only to a process that exits.
-  [[nodiscard]] std::string cause() const { return refused->substr(0, refused->find(". ")); }
-  /// The first sentence of `refused`, followed by the remedy for a failed promotion.
+  /// The cause of the refusal, followed by the remedy for a failed promotion.
   [[nodiscard]] std::string cause_for_promotion(bool is_forced) const {
     const bool is_only_ahead = !is_forced && conflicting_replica->role == role::slave;
-    return cause() + (is_only_ahead ? "; promote that replica, or discard its newer changes with --force" : "");
+    return cause + (is_only_ahead ? "; promote that replica, or discard its newer changes with --force" : "");
   }
 };
 

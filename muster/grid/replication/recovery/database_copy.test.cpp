@@ -297,6 +297,23 @@ TEST_F(a_rejoin_command, fails_if_the_replica_does_not_follow_after_the_copy) {
   expect_failure("A", call, errc::conflict, "does not follow it");
 }
 
+TEST_F(a_rejoin_command, does_not_say_that_an_active_slave_follows_no_master) {
+  expect_failure("A", command("A", "B"), errc::not_master, "run the command at the master, 'M'");
+  grid.crash("M");
+  grid.run(10s);
+  expect_failure("A", command("A", "B"), errc::not_master, "'A' follows no master");
+}
+
+TEST_F(a_rejoin_command, does_not_say_that_a_read_only_master_follows_no_master) {
+  grid.crash("M");
+  auto master = cluster::defaults("M", role::master);
+  master.read_only = true;
+  grid.start(master);
+  grid.run(5s);
+  ASSERT_TRUE(grid.is("M", phase::read_only));
+  expect_failure("M", command("M", "A"), errc::not_master, "is read-only");
+}
+
 TEST_F(a_rejoin_command, is_repeated_if_the_order_is_lost) {
   grid.on_send = [this](const auto&, const auto&, const message& sent) {
     std::holds_alternative<rejoin>(sent) ? grid.cut("M", "A") : grid.heal_all();

@@ -103,6 +103,18 @@ result<void> commands::rejoin(ticket id, const std::string& name, instant now) {
   if (auto free = shared_.operation.check_free(); !free) return free;
   if (name == shared_.options.name) return rejoins_.begin(answer(id), now);
   if (shared_.phase() == phase::serving) return machine_.in<leading>()->orders().begin(id, name, now);
+  if (shared_.role() == role::master) {
+    return fail(errc::not_master,
+                "master '{}' cannot make another replica rejoin, because it is starting, is read-only or has stepped "
+                "down; run the command at a master that accepts changes",
+                shared_.options.name);
+  }
+  auto* const slave = machine_.in<following>();
+  if (const auto master = slave != nullptr ? slave->follower().current_master() : std::nullopt) {
+    return fail(errc::not_master,
+                "'{}' is a slave, so it cannot make another replica rejoin; run the command at the master, '{}'",
+                shared_.options.name, master->name);
+  }
   return fail(errc::not_master, "'{}' follows no master; run the command at the master, or at '{}'",
               shared_.options.name, name);
 }

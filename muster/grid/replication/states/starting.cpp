@@ -185,7 +185,7 @@ void starting::begin_term(const start_verdict& verdict) {
 void starting::handle_objection(const start_verdict& verdict, instant now) {
   const self_description& other = *verdict.conflicting_replica;
   if (may_yield_to(other)) {
-    return fall_back_to_slave(is_promotion() ? verdict.cause_for_promotion(entry_.force) : verdict.cause(), now);
+    return fall_back_to_slave(is_promotion() ? verdict.cause_for_promotion(entry_.force) : verdict.cause, now);
   }
   const std::string reason = *verdict.refused + shared_.location_suffix(other);
   if (may_await_successor(other)) {
