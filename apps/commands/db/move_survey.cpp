@@ -83,7 +83,7 @@ result<void> look_for_obstacles(const ice::admin_client& client, configurations&
   const auto ports = stock_ports_of(client);
   for (const auto& [name, properties] : known) {
     for (const auto& obstacle : ice::find_obstacles(properties, ports))
-      out.push_back("before the migration: " + printable(obstacle));
+      out.push_back("before the migration (docs/guide/from-icegrid.md): " + printable(obstacle));
   }
   return {};
 } catch (const Ice::Exception&) {

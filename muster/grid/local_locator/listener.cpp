@@ -39,10 +39,11 @@ result<tcp::acceptor> listen(boost::asio::io_context& context, const config::hos
   const auto text = format_port_choice({.wanted = wanted.port, .chosen = port});
   const auto saved = choice.save(bytes{text.begin(), text.end()});
   if (first == 0 && saved) return acceptor;
+  const auto reason = first == 0 ? "no port is configured" : fmt::format("the port {} is not free", first);
   log.write(event{severity::warning, "locator_port_changed"}.with(
       "message",
       fmt::format(
-          "the port {} is not free, so the local locator listens at {}{}", first, port,
+          "{}, so the local locator listens at {}{}", reason, port,
           saved ? "" : " until the next start, because the new port cannot be saved: " + saved.error().message)));
   return acceptor;
 }
