@@ -52,8 +52,8 @@ class change_set {
 
   std::vector<pending_change> pending_;
   std::size_t removal_count_{0};
-  /// Whether `index_` has been built. It is built only once a change may cancel another, which is rare because most
-  /// batches hold only additions.
+  /// Whether `index_` has been built. It is built only once a change may cancel another. Between two calls of `take`,
+  /// there are usually only additions.
   bool is_indexed_{false};
   boost::unordered_flat_set<std::uint32_t, position_hash, position_equal> index_{0, position_hash{&pending_},
                                                                                  position_equal{&pending_}};

@@ -46,7 +46,7 @@ struct origin_update {
 };
 
 /// Carries changes of registrations: the sender's own new changes, changes that it relays, or changes that the receiver
-/// requested.
+/// lacks according to its `want` or `digest`.
 struct update {
   std::uint8_t hops{0};  ///< if above 0, the receiver relays the parts that are new to it, with one hop less
   std::vector<origin_update> parts;
@@ -125,8 +125,8 @@ struct want_chunks {
   friend bool operator==(const want_chunks&, const want_chunks&) = default;
 };
 
-/// Informs the receiver that its incarnation `origin` has been removed from the cluster. The sender refuses that
-/// incarnation and all earlier ones, so the receiver must rejoin with a higher incarnation.
+/// Informs the receiver that the sender has removed `origin`, an incarnation of the receiver's node. The sender refuses
+/// that incarnation and all earlier ones, so the receiver must rejoin with a higher incarnation.
 struct forgotten {
   origin_id origin;
   friend bool operator==(const forgotten&, const forgotten&) = default;

@@ -27,7 +27,7 @@ struct options {
   duration forgotten_horizon{std::chrono::hours{24}};
   duration want_timeout{std::chrono::milliseconds{500}};  ///< timeout before an unanswered request is resent
   duration transfer_timeout{std::chrono::seconds{1}};     ///< time until a stalled transfer is retried (3 times)
-  duration frozen_timeout{std::chrono::seconds{10}};      ///< how long a snapshot is kept for a transfer that is idle
+  duration frozen_timeout{std::chrono::seconds{10}};      ///< how long a sender keeps a snapshot that is not used
 
   /// Whether a node's registrations are accepted from any member, or only from that node. This setting may differ
   /// between nodes. With TLS, `cluster::join` defaults to `origin_only`, so that no node can forge another's

@@ -15,8 +15,8 @@ namespace muster::gossip {
 
 namespace {
 
-/// The most nodes for which a differing root hash is answered with a full list of versions (a `digest`). With more
-/// nodes, the answer is one hash for each group of nodes (`buckets`).
+/// If the table has at most this many nodes, a differing root hash is answered with a full list of versions (a
+/// `digest`). With more nodes, the answer is one hash for each group of nodes (`buckets`).
 constexpr std::size_t origins_without_buckets_max = 64;
 
 /// How long digests keep listing a node as removed. Without that entry, peers that have not yet learned of the removal
@@ -260,8 +260,8 @@ void replicator::state::refetch_incomplete_copies(instant now) {
   constexpr duration retry_delay{std::chrono::minutes{1}};
   for (auto i = to_refetch_.begin(); i != to_refetch_.end();) {
     const origin_record* const record = table_.find(i->first);
-    // Stop refetching a node's registrations if they were dropped, are now complete, or can never be complete because
-    // one of them is too long to store.
+    // Stop refetching a node's registrations if they were dropped, are now complete, or include one that is too long to
+    // store.
     if (record == nullptr || record->complete || !record->is_repairable) {
       i = to_refetch_.erase(i);
       continue;

@@ -138,8 +138,8 @@ class replicator {
   [[nodiscard]] std::optional<origin_status> status_of(const node_id& node) const;
   /// Visits the known node incarnations that have ever made a registration (their version is above 0).
   void for_each_origin(const std::function<void(const origin_status&)>& visit) const;
-  /// A hash of the replicated state. It is equal on two nodes exactly when they have the same version of every node's
-  /// registrations (barring hash collisions).
+  /// A hash of the replicated state. It is equal on two nodes exactly when they have the same versions of the
+  /// registrations of the same node incarnations (barring hash collisions).
   [[nodiscard]] std::uint64_t root_hash() const noexcept;
   [[nodiscard]] gossip::counters counters() const;
 

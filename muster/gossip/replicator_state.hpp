@@ -70,8 +70,8 @@ class replicator::state {
   void handle_part(const origin_id& from, const origin_update& part, std::uint8_t hops, instant now);
   void install_snapshot(const origin_id& from, const origin_id& origin, const summary& snapshot_summary,
                         snapshot_content content, bool is_chunked, instant now);
-  /// Logs an event if storing an update or a snapshot had an outcome other than `done`. If the stored registrations of
-  /// `origin` are incomplete and can be repaired, schedules a new fetch in `to_refetch_`.
+  /// Call it after storing an update or a snapshot in `table_`. Reports any outcome other than `done` as an event. If
+  /// the stored registrations of `origin` are incomplete and can be repaired, schedules a new fetch in `to_refetch_`.
   void report_outcome(const origin_id& from, origin_record& origin, origin_table::outcome outcome, instant now);
   void push_own(ready& out);
   void relay(ready& out);
@@ -91,7 +91,7 @@ class replicator::state {
   /// pending.
   void request_operations(const origin_id& source, const origin_id& origin, version local_version, instant now);
   /// Requests the missing changes if the peer `from` has a newer version of the registrations of `origin`. Asks `from`,
-  /// or `origin` itself if `options::taken_from` requires that.
+  /// unless `options::taken_from` forbids that. It then asks `origin` itself, if that member is up.
   void request_if_newer(const origin_id& from, const origin_id& origin, version peer_version, instant now);
   /// Sends the peer `to` the changes that it lacks in the registrations of `origin`. If `options::taken_from` forbids
   /// relaying them, sends only their version, so that the peer can request the changes itself.
@@ -102,8 +102,9 @@ class replicator::state {
   void send_missing(const origin_id& to, const origin_record& origin, version peer_version, std::size_t& budget_bytes,
                     instant now);
   void send_answer(const origin_id& to, origin_update part, std::size_t part_bytes);
-  /// Requests a new snapshot of each node whose registrations are incomplete here. Skips a node while its registrations
-  /// would exceed a limit such as `options::registrations_max`, because the new copy would be incomplete too.
+  /// Requests a new snapshot of each node whose registrations are incomplete here and can be repaired. Skips a node
+  /// while its registrations would exceed a limit such as `options::registrations_max`, because the new copy would be
+  /// incomplete too.
   void refetch_incomplete_copies(instant now);
 
   // admission.cpp: which updates are accepted
@@ -120,7 +121,7 @@ class replicator::state {
   void check_own_identity(const origin_id& from, const origin_id& mentioned, version peer_version, bool is_forgotten);
   void supersede(const origin_id& older, const origin_id& newer, instant now);
   /// Tells each removed member that is still reported as up to rejoin with a new incarnation. Accepts the member
-  /// instead if `forgotten_horizon` has passed.
+  /// instead if its removal is no longer remembered, normally because `forgotten_horizon` has passed.
   void remind_refused_members(instant now);
   /// Stops reminding the removed member `origin` to rejoin with a new incarnation.
   void remove_refused_member(const origin_id& origin);

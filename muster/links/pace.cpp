@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::uint64_t marks_per_window = 4;
 /// How often a blocked sender repeats its mark (its request for credit). The repetition is needed because the other
-/// node may drop a mark, or discard the queued credit when its direction of the link times out.
+/// node may drop a mark, or discard the queued credit when it gives up on its direction of the link.
 constexpr duration mark_interval = std::chrono::seconds{1};
 constexpr duration mark_all_interval = std::chrono::milliseconds{20};
 constexpr std::size_t paces_max = 16'384;
@@ -72,8 +72,8 @@ pace* pace_table::find(std::string_view path) {
 pace& pace_table::find_or_add(std::string_view path) {
   if (pace* const known = find(path)) return *known;
   if (paces_.size() >= paces_max) {
-    // The table is full, so evict entries, starting with those that are not waiting for credit. Evicting a waiting
-    // entry is worse: it forgets the actor's unhandled messages, so senders could send another full window.
+    // The table is full, so evict entries, starting with those that are not waiting for credit. An eviction forgets the
+    // actor's unhandled messages, so senders can send another full window.
     boost::unordered::erase_if(paces_, [](const auto& entry) { return !entry.second.awaits_credit(); });
     if (paces_.size() > paces_max / 2) paces_.clear();
     backlog_bytes_ = 0;

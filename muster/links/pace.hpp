@@ -49,7 +49,8 @@ class pace {
   [[nodiscard]] bool has_room() const noexcept {
     return sent_.count - handled_.count < window_ && sent_.size_bytes - handled_.size_bytes < bytes_max;
   }
-  /// Whether the next message is within the flow control window, so that even a full mailbox accepts it.
+  /// Whether the next message is within the flow control window or its margin (see `credit_end_`), so that even a full
+  /// mailbox accepts it.
   [[nodiscard]] bool has_credit() const noexcept { return sent_.count < credit_end_; }
   [[nodiscard]] bool awaits_credit() const noexcept { return handled_.count < marked_.count; }
   [[nodiscard]] std::uint64_t backlog_bytes() const noexcept {

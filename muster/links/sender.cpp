@@ -60,7 +60,7 @@ std::optional<packet> sender::poll_packet(instant now) {
     held.sent_at = now;
     out.kind = held.kind;
     out.body = held.body();
-    // Request an immediate acknowledgement for a piece of a large message, because the congestion window needs the
+    // Request an immediate acknowledgement for a piece from the bulk queue, because the congestion window needs the
     // round-trip time.
     out.wants_ack = held.kind != body_kind::batch;
     if (next_ == never_sent_) bytes_in_flight_ += out.body.size();
@@ -122,7 +122,7 @@ void sender::release_oldest(std::vector<refusal> refusals, instant now) {
 // --- timeouts and lost connections ---
 
 void sender::handle_connection_lost() noexcept {
-  // Probe immediately after a lost connection only if no probe has been sent since the last progress. Otherwise each
+  // Probe at the next tick only if no probe has been scheduled since a packet was last acknowledged. Otherwise each
   // probe to a closed port would fail and trigger the next one.
   suspects_loss_ = !has_probed_ && !is_idle();
 }

@@ -116,7 +116,7 @@ void participant::protocol::merge_about_member(slot index, const claim& claim, c
   if (claim.counter < entry.counter || (claim.counter == entry.counter && claim.state < entry.state)) {
     if (majority_lease_ && source == claim_source::news && claim.state == claim_state::unreachable) {
       // The sender's claim that the member is unreachable is outdated, so gossip the newer state. Otherwise the sender
-      // may conclude that the member has stopped, and take over its work, such as a singleton.
+      // may conclude that the member has stopped serving, and take over its work, such as a singleton.
       announce(index);
     }
     return;
@@ -145,9 +145,9 @@ void participant::protocol::merge_about_member(slot index, const claim& claim, c
       }
       break;
     case claim_state::unreachable:
-      // If a peer's table calls a member unreachable that is alive in ours, probe the member instead of accepting the
-      // claim. After a partition, the other side lists all members of this side as unreachable, and accepting that
-      // would make healthy members flap.
+      // If a peer's table calls a member unreachable that is alive in ours, ask the member to refute the claim. Accept
+      // the claim only if it has a higher refutation counter. After a partition, the other side lists all members of
+      // this side as unreachable, and accepting that would make healthy members flap.
       if (source != claim_source::news && !is_newer && entry.state == claim_state::alive) {
         probes_.challenge(entry.member, now_);
       } else if (is_newer || entry.state != claim_state::unreachable) {
@@ -269,8 +269,8 @@ void participant::protocol::set_suspect(slot index, std::uint32_t counter, incar
 }
 
 void participant::protocol::set_unreachable(slot index, std::uint32_t counter, bool should_announce) {
-  // Discard any votes that allowed this member's work to be taken over, by marking the member alive for a moment. Its
-  // refutation counter has risen, so another member has reached it since those votes were cast.
+  // Votes may have allowed this member's work to be taken over. If its refutation counter has risen, another member has
+  // reached it since those votes were cast. In that case, discard them by marking the member alive for a moment.
   if (majority_lease_ && counter != table_.at(index).counter &&
       majority_lease_->votes().has_silenced(*table_.at(index).member)) {
     set_alive(index, counter);
@@ -292,7 +292,7 @@ void participant::protocol::set_unreachable(slot index, std::uint32_t counter, b
   }
   if (should_announce) announce(index);
   if (was_reachable && majority_lease_ && !majority_lease_->is_stopped(index)) {
-    // Probe once more. If the member's host refuses the connection, the process has stopped, and others may take over
+    // Probe once more. A refused connection can prove that the member's process has exited. Others may then take over
     // its work without waiting for votes.
     start_probe(index, /*is_urgent=*/true);
   } else if (was_reachable && !majority_lease_) {

@@ -6,7 +6,7 @@ namespace muster::membership {
 namespace {
 
 constexpr duration seed_call_interval = std::chrono::milliseconds{200};
-/// About how many members try to contact the unreachable seeds in each interval, however large the cluster is.
+/// About how many members try to contact the lost seeds in each interval, however large the cluster is.
 constexpr std::size_t seed_callers = 4;
 
 }  // namespace

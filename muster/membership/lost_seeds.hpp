@@ -29,8 +29,8 @@ class lost_seeds {
   /// is an alias. `member_address` is empty if the answer was a refusal.
   void handle_answer(const std::string& address, std::string_view member_address);
   void handle_connection_lost(std::string_view member_address, instant now);
-  /// Schedules hellos if any seed is not a reachable member. Call it when this process has joined, and when a member
-  /// has become unreachable, has left or was removed.
+  /// Schedules hellos if any seed is lost: it is not a reachable member, or its connection has broken. Call it when
+  /// this process has joined, and when a member has become unreachable, has left or was removed.
   void review(instant now);
 
   [[nodiscard]] instant next_deadline() const noexcept { return next_call_; }

@@ -39,8 +39,8 @@ bool majority_lease::is_majority(voter_set electorate, const Agrees& agrees, tie
     }
   };
   for (const auto& [index, entry] : voters_) {
-    // If this process has joined only recently, count every member that disagrees, even if `electorate` is only the
-    // established (long-standing) members. A new process cannot be sure which members those are.
+    // If this process is not established yet, count every member that disagrees, even if `electorate` is only the
+    // established members. Such a process cannot be sure which members those are.
     const bool is_in_favour = agrees(entry);
     if (!entry.is_stopped &&
         (electorate == voter_set::all || entry.is_established || (!is_self_established_ && !is_in_favour))) {
@@ -141,7 +141,7 @@ void majority_lease::add(slot index, const member_ptr& member, instant now) {
   // two is joining the other's cluster.
   is_self_established_ = is_self_established_ && !voters_.empty();
   // Stop counting a removed member as a vote against us if the new member has taken its name, or the address at which
-  // it used to answer. Either shows that the old process has exited.
+  // it used to answer. Either shows that the old incarnation has ended.
   std::erase_if(absent_voters_, matches);
   votes_.add(member, now);
   // Ping all members soon, so that they learn of the new member. Its vote counts for us in a conflict with another
@@ -256,9 +256,9 @@ instant majority_lease::established_at() const {
 }
 
 void majority_lease::end_waiting_periods(instant now) {
-  // End the wait after a rejoin once this process reaches more than half of its old cluster (`former_size_`), itself
-  // included. The wait normally ends with another member's vote. But a waiting member does not vote, so if all members
-  // rejoined, they would wait for each other forever.
+  // End the wait after a rejoin once this process reaches more than half as many members as its old cluster had
+  // (`former_size_`), itself included. The wait normally ends with another member's vote. But a waiting member does not
+  // vote, so if all members rejoined, they would wait for each other forever.
   const auto is_responding = [](const auto& entry) {
     return entry.second.has_answered && !entry.second.unreachable_since;
   };

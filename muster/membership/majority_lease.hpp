@@ -62,7 +62,7 @@ class majority_lease {
   void handle_closed_port(slot index) { voters_.at(index).has_closed_port = true; }
   /// Whether to ignore the member when deciding which side of a partition must leave the cluster. That is the case if
   /// its process has exited, or has probably exited while joining: it started after this participant, has never
-  /// answered, and its port is closed. Without proof of its exit, the member still counts as a vote against this side
+  /// answered, and its port is closed. Without proof of its exit, the member still counts as a vote against serving
   /// until it is removed.
   [[nodiscard]] bool is_on_no_side(slot index) const;
   /// Whether `update` has reported the member as silenced (certain to have stopped serving), and that report is still
@@ -76,11 +76,13 @@ class majority_lease {
   void set_says_established(slot index) { voters_.at(index).says_established = true; }
 
   [[nodiscard]] vote_ledger& votes() noexcept { return votes_; }
-  /// Whether this process may answer a ping from `asker` with a vote that `asker` may keep working. It may not while it
-  /// lacks a majority itself, or shortly after `asker` was unreachable for a long time.
+  /// Whether this process may answer a ping from `asker` with a vote that `asker` may serve. It may not while it cannot
+  /// reach a majority, while it waits for its old cluster after a rejoin, or shortly after `asker` was unreachable for
+  /// a lease or longer.
   [[nodiscard]] bool may_support(const member& asker, instant now) const;
-  /// Returns the cluster's size, without the members that have exited. A rejoining process passes it as
-  /// `options::former_size`, so that it can recognize a majority of its old cluster.
+  /// Returns the cluster's size, including `absent_voters_` but not the members for which `is_on_no_side` is true. The
+  /// result is at least `former_size_`. A rejoining process passes it as `options::former_size`, so that it can
+  /// recognize a majority of its old cluster.
   [[nodiscard]] std::size_t size_to_remember() const;
 
   struct vote_request {
@@ -103,7 +105,7 @@ class majority_lease {
     /// removed member may still be running, and too few votes prove that it has stopped serving. No more votes will
     /// come, because the other members have already confirmed the removal.
     bool must_rejoin{false};
-    /// Members to probe again, because their port was closed too soon after they joined to prove an exit.
+    /// Members to probe again, because their port was closed too soon after `add` to prove an exit.
     std::vector<slot> to_probe;
   };
   /// Recounts the votes, and returns the decisions that have changed since the last call.
@@ -127,7 +129,7 @@ class majority_lease {
     bool is_established{false};
     bool says_established{false};
     bool has_answered{false};
-    bool has_refused{false};  ///< its host has refused a connection since the member last became reachable
+    bool has_refused{false};  ///< `set_stopped` has recorded a refusal since the member last became reachable
     bool has_closed_port{false};
     bool is_stopped{false};
     bool is_silenced{false};  ///< `update` has reported that the member's work may be taken over
@@ -140,7 +142,7 @@ class majority_lease {
   };
   /// A long-standing (established) member that was removed while this process had no majority. It may still be alive on
   /// the other side of a partition, so it counts as a vote against this process. That ends when this process has a
-  /// majority despite that vote, or when `vote_ledger` proves that the member has stopped working.
+  /// majority despite that vote, or when `vote_ledger` proves that the member has stopped serving.
   struct absent_voter {
     std::string name;
     std::string address;
@@ -155,8 +157,8 @@ class majority_lease {
   template <typename Agrees>
   [[nodiscard]] bool is_majority(voter_set electorate, const Agrees& agrees, tie_break tie_rule) const;
   /// Whether the members for which `agrees` is true form a majority. They normally need one both among all members and
-  /// among the established ones, which have not joined recently. If no established member is known, all members must
-  /// agree. For a newly joined process, `is_backed_by_established` is also sufficient.
+  /// among the established ones (see `voter::is_established`), with `own_tie_break` for ties. If no established member
+  /// is known, all members must agree. For a newly joined process, `is_backed_by_established` is also sufficient.
   template <typename Agrees>
   [[nodiscard]] bool is_majority(const Agrees& agrees) const;
   /// Lets a newly joined process follow the established (long-standing) members. Returns true if the agreeing members
@@ -168,19 +170,19 @@ class majority_lease {
   [[nodiscard]] bool knows_established() const;
   /// Whether a majority has voted for this process, in answers to pings that were sent at or after `since`.
   [[nodiscard]] bool has_majority(instant since) const;
-  /// Returns the rule for a tied vote. A newly joined process always loses a tie, because its member table may be
-  /// incomplete.
+  /// Returns the rule for a tied vote. A process that is not established yet loses a tie, because its member table may
+  /// be incomplete.
   [[nodiscard]] tie_break own_tie_break() const noexcept {
     return is_self_established_ ? tie_break::lowest_address_wins : tie_break::loses;
   }
   [[nodiscard]] duration retry_interval() const noexcept { return lease_ / 20; }
-  /// Ends two waits when they are over. A rejoined process waits until more than half of its old cluster answers. New
-  /// members wait for a stable period before they count as established.
+  /// Ends two waits when they are over. A rejoined process waits until it reaches more than `former_size_` / 2 members,
+  /// itself included. New members wait for a stable period before they count as established.
   void end_waiting_periods(instant now);
   /// Returns the time at which the current members stop counting as newly joined, if no member joins or fails until
   /// then.
   [[nodiscard]] instant established_at() const;
-  /// Marks an unreachable member as *silenced* (its work may be taken over) if it has certainly stopped working.
+  /// Marks an unreachable member as *silenced* (its work may be taken over) if it has certainly stopped serving.
   /// Returns true if this call marked it.
   [[nodiscard]] bool try_silence(voter& voter, instant now);
   /// The next time after `now` at which a vote expires.

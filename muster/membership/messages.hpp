@@ -122,8 +122,8 @@ struct hello {
   std::uint64_t sequence{0};
   introduction sender;
   std::uint64_t root{0};  ///< for `compare`: the hash of the sender's member table
-  /// Set if the hello goes to the last known address of an unreachable or removed member. Releases before 0.4.0 neither
-  /// send nor read it.
+  /// Set if the hello tries to heal a partition, and goes to an unreachable or removed member's last known address, or
+  /// to a seed that was added for a rejoin. Releases before 0.4.0 neither send nor read it.
   std::optional<membership::search> search{};
   friend bool operator==(const hello&, const hello&) = default;
 };

@@ -22,7 +22,7 @@ void participant::protocol::start_probe(slot index, bool is_urgent, bool is_chal
   ++counters_.probes;
   const std::uint64_t sequence = ++sequence_;
   // Probe with a `hello` if the target may not know us, because it would drop a ping. But always use a ping to make the
-  // target refute a suspicion (`is_challenge`), because a `hello` cannot carry one.
+  // target refute a suspicion from another member's table (`is_challenge`), because a `hello` cannot carry one.
   probes_.add({.sequence = sequence,
                .target = target.member,
                .is_hello = !target.knows_us && !is_challenge,
@@ -47,8 +47,8 @@ void participant::protocol::send_probe(std::uint64_t sequence) {
                       traffic::probe);
     return;
   }
-  // If only another member's table suspects the target (`is_challenge`), build a suspicion for the target to refute. If
-  // our own table suspects it, `send` adds the suspicion to the ping.
+  // If only another member's table lists the target as suspect or unreachable (`is_challenge`), build a suspicion for
+  // the target to refute. If our own table lists it that way, `send` adds that claim to the ping.
   std::optional<claim> accusation;
   if (const slot index = table_.find(*target);
       probe.is_challenge && index != none && table_.at(index).state == claim_state::alive) {
@@ -84,7 +84,7 @@ void participant::protocol::probe_indirectly(std::uint64_t sequence) {
   probe.asked_relays = true;
   const auto is_eligible = [&](slot index) {
     const auto& entry = table_.at(index);
-    // Do not choose a relay that we are probing indirectly itself, because it may have died together with the target.
+    // Skip a member that we are also probing through relays, because it may have died together with the target.
     const auto* relay_probe = probes_.find(entry.member);
     return entry.state == claim_state::alive && *entry.member != *target &&
            (relay_probe == nullptr || !relay_probe->asked_relays) &&
@@ -115,8 +115,8 @@ void participant::protocol::probe_failed(std::uint64_t sequence) {
   table_.set_knows_us(index, false);
   switch (table_.at(index).state) {
     case claim_state::alive: {
-      // Worsen this node's own health score for each relay that did not answer. A relay that cannot reach the target
-      // still sends a `nack`, so silence suggests that the fault is at this node (Lifeguard, section IV-A).
+      // Worsen this node's own health score for each relay that did not answer. A healthy relay that cannot reach the
+      // target still sends a `nack`, so silence suggests that the fault is at this node (Lifeguard, section IV-A).
       awareness_.raise_score(failed_probe->relays.empty() ? 1 : failed_probe->count(relay::answer::waiting));
       set_suspect(index, table_.at(index).counter, self_->incarnation);
       break;
@@ -141,8 +141,8 @@ bool participant::protocol::is_refusal_confirmed(const probe& pending) const {
   const auto has_reply = [&](relay::answer reply) { return pending.count(reply) != 0; };
   if (has_reply(relay::answer::waiting)) return false;
   // The target's exit is confirmed if a relay's connection was refused too, and no relay sent a plain `nack`. With
-  // keep_majority, ignore plain `nack`s, because a relay that has never reached the target sends one even if it is
-  // refused.
+  // keep_majority, a plain `nack` does not outweigh such a refusal, because a relay that has never reached the target
+  // sends one even if it is refused.
   if (has_reply(relay::answer::refused)) return majority_lease_ || !has_reply(relay::answer::nacked);
   return pending.trusts_refusal && !has_reply(relay::answer::nacked);
 }

@@ -97,7 +97,7 @@ class participant::protocol {
     friend bool operator>(const timer& left, const timer& right) noexcept { return left.deadline > right.deadline; }
   };
 
-  /// Whether the gossip or member table that was just merged reports this process as failed.
+  /// Whether the gossip or member table that was just merged reports this process as suspect or unreachable.
   struct merge_result {
     bool accuses_us{false};            ///< a claim calls us suspect or unreachable
     bool calls_us_unreachable{false};  ///< gossip (not a peer's member table) calls us unreachable
@@ -250,8 +250,8 @@ class participant::protocol {
   [[nodiscard]] claim claim_of(const vote_ledger::statement& statement) const;
   [[nodiscard]] claim final_claim(const member& member, claim_state state) const;
   void ask_for_vote(slot index);
-  /// Processes the claims in a ping for `keep_majority`. Records that the sender knows each member that they mention,
-  /// which `vote_ledger` needs for counting votes.
+  /// Processes the claims in a ping for `keep_majority`. Records that the sender knows each current member that they
+  /// mention, which `vote_ledger` needs for counting votes.
   ///
   /// Returns corrections of the outdated claims, to be sent in the `ack`. The `ack` implicitly confirms all claims that
   /// it does not correct.

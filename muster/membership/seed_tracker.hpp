@@ -87,7 +87,7 @@ class seed_tracker {
   void review_lost_seeds(instant now) { lost_seeds_.review(now); }
   [[nodiscard]] std::vector<std::string> take_due_lost_seeds(instant now) { return lost_seeds_.take_due(random_, now); }
   /// Drops the pending hellos to the seed at `address` that are older than `lost_seeds::call_lifetime`. They expire
-  /// earlier than other hellos, because an unreachable seed is contacted often.
+  /// earlier than other hellos, because a lost seed is contacted often.
   void expire_hellos_to(std::string_view address, instant now);
 
   // --- healing partitions ---

@@ -39,8 +39,8 @@ void participant::protocol::ask_for_vote(slot index) {
         traffic::probe);
     return majority_lease_->record_request(index, std::move(request));
   }
-  // Include our current refutation counter, so that the voter can discard the suspicions of us that we have already
-  // refuted.
+  // Include our current refutation counter, so that the voter can discard the claims that call us suspect or
+  // unreachable and that we have already refuted.
   const claim own_claim{.state = claim_state::alive,
                         .name = self_->name,
                         .incarnation = self_->incarnation,
@@ -104,7 +104,7 @@ void participant::protocol::update_lease() {
   }
   const auto changes = majority_lease_->update(now_with_pauses_);
   if (changes.serves) out_.serves = changes.serves;
-  // Report the members that have certainly stopped working (are *silenced*), so that their work can be taken over.
+  // Report the members that have certainly stopped serving (are *silenced*), so that their work can be taken over.
   for (const slot index : changes.silenced) out_.silenced.push_back(table_.at(index).member);
   for (const slot index : changes.to_probe) start_probe(index, /*is_urgent=*/true);
   if (changes.must_rejoin && is_staying) {

@@ -152,8 +152,8 @@ bool vote_ledger::outvotes(const entry& rival, instant now, const Agrees& agrees
   for (const auto& [key, voter] : members_) {
     if (&voter == &rival) continue;
     const bool is_in_favour = agrees(voter, voter.stopped_at.value_or(now));
-    // Skip a voter whose process has exited. But if its last vote was against us, keep counting that vote until it
-    // expires, because `rival` may still rely on it.
+    // Skip a voter whose process has exited, or that has left. But if its last vote was against us, keep counting that
+    // vote until it expires, because `rival` may still rely on it.
     if (voter.stopped_at && (is_in_favour || *voter.stopped_at + long_lease() < now)) continue;
     // Count votes so that we and `rival` cannot both win:
     // - A vote for us counts only if `rival` certainly knows the voter, and so counts that vote against itself.

@@ -58,10 +58,11 @@ class vote_ledger {
   /// first.
   [[nodiscard]] std::vector<statement> statements_for(const member& receiver, instant now) const;
   /// Records that a message that can carry gossip was sent to `to`, which may therefore know every member now in our
-  /// table. It cannot know about members that we add later, so `outvotes` ignores their votes against us.
+  /// table. Until the next such message, it cannot know that we have added further members. So our count against `to`
+  /// ignores their votes against us.
   void record_sent(const member& to, instant now);
-  /// Records that `from` has pinged us, and that it knows the members that its ping names. `mentioned` holds their
-  /// keys.
+  /// Records that `from` has pinged us, and that it knows the current members that its ping names. `mentioned` holds
+  /// their keys.
   void handle_ping(const member& from, std::span<const std::uint64_t> mentioned);
   /// Records that `from` has confirmed these statements by answering the ping that carried them. The caller must first
   /// apply the gossip in that answer to the member table.
@@ -82,10 +83,10 @@ class vote_ledger {
   /// - no member whose work this process may take over can still get enough votes to continue.
   [[nodiscard]] bool allows_serving(instant now) const;
   /// Forgets the removed members that can no longer affect a vote. Returns false if the votes can never prove that some
-  /// removed member has stopped working.
+  /// removed member has stopped serving.
   [[nodiscard]] bool settle_removals(instant now);
-  /// Returns and clears the list of removed members that can no longer get enough votes to keep working.
-  /// `settle_removals` fills that list.
+  /// Returns and clears the list of removed members that can no longer get enough votes to serve. `settle_removals`
+  /// fills that list.
   [[nodiscard]] std::vector<member_ptr> take_outvoted() { return std::exchange(outvoted_, {}); }
   /// The next time after `now` at which `allows_serving` may turn false.
   [[nodiscard]] instant next_expiry(instant now) const;
@@ -94,7 +95,7 @@ class vote_ledger {
   /// What we know about a voter's opinion of one other member.
   struct voter_view {
     bool knows{false};                  ///< the voter has the other member in its table
-    instant stated_at{instant::min()};  ///< send time of the last ping about that member that the voter answered
+    instant stated_at{instant::min()};  ///< when we sent the latest statement that the voter confirmed
     std::uint64_t revision{0};          ///< the other member's `entry::revision` that the voter last confirmed
     instant first_confirmed_at;         ///< when the voter first confirmed this revision
     /// From this time until `excludes_until`, the voter is known not to vote for the other member.

@@ -37,7 +37,8 @@ class cluster_directory final : public directory {
     return registrar_.add(key, entry);
   }
   void remove(const gossip::shared_text& key, const gossip::entry& entry) override { registrar_.remove(key, entry); }
-  /// True if the directory accepts registrations: the node is not leaving and has not left its cluster.
+  /// True if the directory accepts registrations: the node is not leaving and has neither left its cluster nor been
+  /// forced out.
   [[nodiscard]] bool is_open() const override;
   [[nodiscard]] bool is_guest() const override { return node_->is_guest(); }
   void follow(const gossip::shared_text& key) const override { node_->follow(key); }

@@ -12,7 +12,8 @@
 
 namespace muster::receptionist {
 
-/// Buffers the messages of one router or topic. The queue closes once it is empty again.
+/// Buffers the messages for one key and message type, from all routers or topics that use them. The queue closes once
+/// it is empty again.
 class early_messages::queue {
  public:
   struct message {
@@ -43,8 +44,8 @@ class early_messages::queue {
     messages_.push_back(std::move(kept));
   }
 
-  /// True if the queue should be flushed now: a receiver or the complete listing that it waits for has arrived, or the
-  /// queue is closed.
+  /// True if the queue should be flushed now: a receiver that it waits for has appeared, the gathering of registrations
+  /// that it waits for has ended, or the queue is closed.
   [[nodiscard]] bool is_due() const {
     return is_closed() || (awaits_listing_ && !target_->is_gathering()) ||
            (awaits_receiver_ && !target_->receivers().empty());

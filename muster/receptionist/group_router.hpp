@@ -24,8 +24,8 @@ class group_router : public router<T, group_router<T>> {
  public:
   group_router(receptionist::handle services, service_key<T> key, typename base::choice strategy = base::round_robin())
       : base{std::move(strategy)}, receptionist_{std::move(services)}, key_{std::move(key)} {}
-  /// Internal: used by `service_host::service`. If `is_service` is true, `tell` buffers messages until the key's first
-  /// actor is known.
+  /// Internal: used by `service_host::service`. If `is_service` is true, `tell` buffers messages for up to 5 s until
+  /// the key's first actor is known.
   group_router(receptionist::handle services, service_key<T> key, typename base::choice strategy, bool is_service)
       : group_router{std::move(services), std::move(key), std::move(strategy)} {
     is_service_ = is_service;

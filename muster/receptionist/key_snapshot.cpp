@@ -15,8 +15,8 @@ constexpr std::size_t chunk_rows_target = 128;
 /// A chunk with fewer rows than this is merged with the next one, so that removals do not leave many tiny chunks.
 constexpr std::size_t chunk_rows_min = 32;
 
-/// Calls `visit` for the nodes that are unreachable in only one of `a` and `b`. Returns true as soon as a call returns
-/// true.
+/// Calls `visit` for the node incarnations that are unreachable in only one of `a` and `b`. Returns true as soon as a
+/// call returns true.
 template <typename Visit>
 bool any_of_difference(const unreachable_origins* a, const unreachable_origins* b, Visit&& visit) {
   const std::span<const origin_ptr> left = a ? std::span{a->origins} : std::span<const origin_ptr>{};

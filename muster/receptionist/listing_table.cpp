@@ -162,7 +162,7 @@ std::vector<gossip::origin_id> listing_table::hide_removed_origins(const directo
     if (incoming.vanished) {
       ++it->second;
     } else {
-      // Do not hide this node's rows: the update also adds a registration of the node, so the node has rejoined.
+      // Do not hide the removed node's rows: the update also adds a registration of that node, so it has rejoined.
       it = rows_lost.erase(it);
       it = rows_lost.end();
     }

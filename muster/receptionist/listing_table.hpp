@@ -190,7 +190,7 @@ class listing_table {
   std::map<gossip::origin_id, known_origin> origins_;
   std::size_t origins_cleanup_threshold_{64};  ///< if `origins_` grows larger, its unused entries are dropped
 
-  unreachable_ptr unreachable_;  ///< the unreachable and the removed nodes, including unpublished changes
+  unreachable_ptr unreachable_;  ///< the unreachable nodes and the hidden ones, including unpublished changes
   unreachable_ptr unreachable_published_;
   bool reachability_changed_{false};
   /// The position of the incremental scan that rebuilds the snapshots after a node's reachability has changed.

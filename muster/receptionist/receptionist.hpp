@@ -45,8 +45,8 @@ class handle {
   [[nodiscard]] any_listing lookup(const any_key& key) const;
 
   /// Returns a future for the key's listing, which is ready once the listing `is_complete`. The future holds an error
-  /// if `timeout` passes first, or if the node has left or lacks a majority. An actor must not wait for a future, and
-  /// should ask with `find::when_complete` instead.
+  /// with the reason if `timeout` passes first, or if the node has left or lacks a majority. An actor must not wait for
+  /// a future, and should ask with `find::when_complete` instead.
   template <typename T>
   [[nodiscard]] std::future<result<listing<T>>> find_complete(const service_key<T>& key,
                                                               any_duration timeout = default_ask_timeout) const {

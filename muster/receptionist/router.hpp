@@ -191,8 +191,8 @@ class router {
   /// true, it must also supply `early()`, `early_key()`, `is_gathering()` and `awaits_first_routee()`.
   static constexpr bool keeps_early_messages = false;
 
-  // Buffers a message that found no routee if one may still appear, and otherwise records a dead letter. `Derived` may
-  // redefine this function and `before_sending`.
+  // Buffers a message that found no routee if the router is still gathering its routees, awaits its first one, or has
+  // just found one. Otherwise records a dead letter. `Derived` may redefine this function and `before_sending`.
   void handle_unrouted(T&& message) const {
     if constexpr (Derived::keeps_early_messages) {
       const bool waits = derived().awaits_first_routee();
@@ -268,9 +268,9 @@ class router {
     const auto refusal_of = [&](const any_ref& routee) {
       return std::ranges::find(refusers, routee, &receptionist::refuser::routee);
     };
-    // Choose again, leaving out the actors that have stopped or are unreachable. Leave out busy actors too, but only if
-    // the strategy treats all actors as interchangeable. A strategy such as `by_hash` must keep choosing a busy actor,
-    // because that actor may hold the state for the message's key.
+    // Choose again, leaving out the actors that an earlier attempt found to be gone (`refuser::is_gone`). Leave out
+    // those that were busy too, but only if the strategy treats all actors as interchangeable. A strategy such as
+    // `by_hash` must keep choosing a busy actor, because that actor may hold the state for the message's key.
     const bool hides_busy = is_non_sticky(strategy_);
     const auto refs = derived().routees();
     std::vector<actor_ref<T>> offered;

@@ -24,9 +24,9 @@ class service_host {
   /// Starts the receptionist unless it runs already. `cluster_node` may be null. The system must outlive all copies.
   service_host(actor_system& system, std::shared_ptr<muster::cluster::node> cluster_node);
 
-  /// Spawns an actor that runs `handler`, and registers it under `key` until it stops. The handler takes `(self,
-  /// message)` or `(message)`, and its return value is the answer to a request. By default, the actor's name begins
-  /// with the key. Throws `refused` if the node is a guest or the actor cannot be spawned.
+  /// Spawns an actor that runs `handler`, and registers it under `key` until it stops. The handler takes
+  /// `(self, message)` or `(message)`, and its return value is the answer to a request. By default, the actor's name
+  /// begins with the key. Throws `refused` if the node is a guest or the actor cannot be spawned.
   ///
   /// If the handler throws, the actor restarts with a fresh copy of the handler, or stops if the handler cannot be
   /// copied. After a restart, the other coroutines that the old handler started keep running.

@@ -48,7 +48,8 @@ void routee_table::handle_answer(const actor_address& answer) {
   const auto found = candidates_.find(answer.node);
   if (found == candidates_.end()) return;
   // Accept an answer even from a member that seemed to run an old release without path routers, because such a release
-  // never answers. The sign of an old release is a watch that ends at once, but a limit on watches can cause that too.
+  // never answers. The sign of an old release is that the watch on its node actor ends at once. But the limit on
+  // watches, here or on the member, can cause that too.
   if (found->second.stage == query_stage::unsupported) found->second.stage = query_stage::asked;
   if (!is_awaited(answer.node, found->second)) return;
   // Ignore an unchanged answer until the next periodic retry. After each answer, the table watches the member for a
@@ -73,7 +74,7 @@ void routee_table::handle_watch_ended(const actor_address& target) {
 
 void routee_table::handle_retry() {
   // Occasionally query the members that seem to lack support for path routers. A member can give that impression
-  // wrongly, if it refused our watch and its answer was lost.
+  // wrongly, if either node refused the watch and the member's answer was lost.
   constexpr std::size_t retries_per_unsupported_question = 4;
   const bool asks_unsupported = ++retry_count_ % retries_per_unsupported_question == 0;
   for (auto& [node, entry] : candidates_) {
