@@ -21,10 +21,11 @@ namespace muster::catalog {
 [[nodiscard]] result<void> apply_at_agent(state& current, const change_services& change, std::uint64_t serial,
                                           std::vector<row>& rows);
 
-/// Whether the edit would leave the stored data unchanged, as when a program periodically repeats its registration.
+/// Whether the edit only repeats a stored registration or a check's stored status, as when a program registers again
+/// periodically.
 [[nodiscard]] bool repeats(const service_tables& stored, const service_edit& edit);
 
-/// Removes the record, if any, that excludes the adapter from lookups after a failed health check.
+/// Removes the record, if any, that excludes the adapter from lookups of its replica group after a failed health check.
 void end_withdrawal(state& current, std::string_view adapter_id, std::vector<row>& rows);
 
 }  // namespace muster::catalog

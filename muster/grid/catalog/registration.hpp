@@ -61,8 +61,9 @@ struct check_definition {
   std::string name{};
   std::string notes{};
   check_kind kind{check_kind::ttl};
-  std::int64_t interval_ms{0};      ///< the time between two runs, or the TTL of a TTL check
-  std::int64_t remove_after_ms{0};  ///< an instance that is critical for this long is removed; 0 means never
+  std::int64_t interval_ms{0};  ///< the time between two runs, or the TTL of a TTL check
+  /// The instance is removed after this check has been critical for at least this long. 0 means never.
+  std::int64_t remove_after_ms{0};
 
   // The remaining members apply only to checks that Muster runs, such as HTTP, TCP and gRPC checks.
   std::string target{};        ///< a URL, `HOST:PORT`, or `grpc:HOST:PORT/SERVICE`

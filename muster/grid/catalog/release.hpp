@@ -39,7 +39,7 @@ inline constexpr release rollouts{0, 2};
 inline constexpr release services{0, 2};
 
 inline constexpr release consistent_reads{0, 3};
-/// Server descriptors that replicas older than 0.3 would consider invalid.
+/// Server descriptors that replicas older than 0.3 would consider invalid; see `registry::deploys_what_0_2_refuses`.
 inline constexpr release extended_descriptors{0, 3};
 inline constexpr release forced_sync{0, 3};
 inline constexpr release grpc_checks{0, 3};

@@ -15,7 +15,8 @@ namespace {
 using descriptor::count_copies;
 
 /// Returns the descriptor from which a rollback to version `number` takes the number and placement of copies. That is
-/// the current descriptor, unless an update since `number` removed copies because `--copies` was omitted.
+/// the current descriptor, unless an update since `number` removed copies because `--copies` was omitted, and no
+/// operator has changed the number of copies afterwards.
 IceGrid::ApplicationDescriptor source_of_copies(const application& stored, std::uint64_t number) {
   auto later = stored.info->descriptor;
   for (auto version = versions_of(stored).back().number; version > number; --version) {

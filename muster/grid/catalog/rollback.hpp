@@ -22,7 +22,7 @@ namespace muster::catalog {
 /// - The program has no fixed port.
 /// - The update needs new processes.
 ///
-/// Does nothing unless both descriptors were made by `muster run`.
+/// Does nothing unless `descriptor::has_copies` is true for both descriptors.
 void choose_ids(const application& stored, bool starts_first, IceGrid::ApplicationDescriptor& wanted);
 
 /// The descriptor that rolls the application back to version `number`. For a program of `muster run`, the number and

@@ -45,7 +45,8 @@ struct rollout_record {
   bool was_taken_over{false};
   bool allows_down_nodes{false};
   bool is_undo_asked{false};
-  std::vector<std::string> left_out{};  ///< servers that were skipped because their nodes were unavailable
+  /// The servers whose steps were skipped, for example because a node was down or its disk was failing.
+  std::vector<std::string> left_out{};
   // The rollout's timing and progress, as in `struct rollout`. One difference: `failure` ends a rolling restart at
   // once, because a restart cannot be rolled back.
   duration delay{};

@@ -15,7 +15,8 @@ namespace muster::catalog {
 /// Whether the edit uses a feature that Muster 0.2 lacks. All other edits are written in the format that 0.2 reads.
 [[nodiscard]] bool needs_second_format(const service_edit& edit);
 
-/// Converts a host and its instances to the form in which they are stored and exported. Sorts the instances by id.
+/// These functions convert a host and its instances to and from the form in which they are stored and exported.
+/// `listing_of` sorts the instances by id.
 [[nodiscard]] host_listing listing_of(const hosted& content);
 [[nodiscard]] hosted hosted_of(host_listing listing);
 

@@ -36,11 +36,11 @@ struct withdrawal {
   std::uint64_t row_key{0};
 };
 
-/// The service discovery data of a `state`, such as the registered instances.
+/// The service discovery data of a `state`, such as the registered instances. `change_services` edits it.
 struct service_tables {
   named_map<stored_registration> instances;
   named_map<std::string> instance_of_check;
-  /// Dynamic adapters that are excluded from lookups, keyed by the id of an existing adapter.
+  /// Dynamic adapters that are excluded from lookups of their replica groups, keyed by the id of an existing adapter.
   named_map<withdrawal> withdrawals;
   named_map<stored_host> external_hosts;
 

@@ -20,8 +20,8 @@
 
 namespace muster::ice {
 
-/// The bytes added to each queued frame's size, to account for the objects that Ice allocates for it. A frame counts as
-/// "in flight" from when `cluster_link::send` accepts it until it is written to the socket or lost.
+/// The bytes added to the size of each frame in flight, to account for the objects that Ice allocates for it. A frame
+/// counts as "in flight" from when `cluster_link::send` accepts it until it is written to the socket or lost.
 inline constexpr std::size_t flight_overhead_bytes = cluster::transport_overhead_bytes_max;
 
 /// The connection to one address for one `cluster::channel` (a kind of traffic), and the frames queued for it.

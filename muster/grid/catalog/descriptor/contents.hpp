@@ -38,7 +38,8 @@ struct server_entry {
   /// `$$` are still in it; `resolved_descriptor` (plan.hpp) replaces them. Never null, and must not be changed.
   std::shared_ptr<IceGrid::ServerDescriptor> server;
   std::string application{};
-  std::string load_factor{};               ///< the load factor of the server's node; empty for the default
+  /// The load factor of the server's node: a number, or empty for the default.
+  std::string load_factor{};
   std::string problem{};                   ///< the first problem that stops the server from running, or empty
   std::shared_ptr<const bytes> encoded{};  ///< `server` as bytes, for comparisons
   bool is_from_template{false};

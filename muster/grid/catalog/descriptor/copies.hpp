@@ -8,8 +8,8 @@
 /// template on the nodes. The application's variables say on which nodes further copies may be placed.
 namespace muster::descriptor {
 
-/// The description that marks an application as made by `muster run`. It is stored, so it must never change. `muster
-/// app` and the console show "(managed by `muster run`)" instead.
+/// The description that marks an application as made by `muster run`. It is stored, so it must never change.
+/// `muster app` and the console show "(managed by `muster run`)" instead.
 inline constexpr std::string_view run_description =
     "Made by muster run. Without this description, that leaves it alone.";
 

@@ -42,8 +42,8 @@ struct health_check {
 [[nodiscard]] std::optional<health_check> parse_check_target(std::string_view text);
 
 /// Removes `user:password@` from a URL, and adds the credentials to `headers` for Basic authentication (RFC 7617),
-/// unless an `Authorization` header exists. Call this before storing a check, because anyone with read access can see a
-/// stored URL.
+/// unless an `Authorization` header exists. Call this before storing a check, because a stored URL must not contain
+/// credentials: users with read access can see it.
 void move_login_to_header(std::string& url, std::vector<std::string>& headers);
 
 }  // namespace muster::descriptor

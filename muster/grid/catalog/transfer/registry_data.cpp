@@ -87,8 +87,8 @@ void export_table(catalog::table table, const catalog::state& state, const proxy
     // The records of adapters that failed their health check are not exported, because the master checks the adapters
     // again after an import.
     case catalog::table::withdrawals:
-    // Rollouts are not exported, because they describe running processes, which an import does not restore. `muster db
-    // export` warns about an unfinished rollout.
+    // Rollouts are not exported, because they describe running processes, which an import does not restore.
+    // `muster db export` warns about an unfinished rollout.
     case catalog::table::rollouts:
     case catalog::table::rollout_log: break;
   }

@@ -105,8 +105,8 @@ class registry_finder {
     try {
       if (auto master = find(/*replica=*/"", /*fails_fast=*/true)) return master;
     } catch (const Ice::LocalException&) {
-      // The master or the locator is unreachable, so fall back to another replica. That throws too if the locator is
-      // down.
+      // The master or the locator is unreachable, so fall back to the named replica, or else to the locator's own. That
+      // throws too if the locator is unreachable.
     }
     return replica.empty() ? reach_registry(locator_->getLocalRegistry(), /*fails_fast=*/false) : find(replica);
   }

@@ -68,8 +68,8 @@ class admin_client {
   [[nodiscard]] result<IceGrid::ServerState> server_state(const std::string& id) const;
   /// Returns the server's process id, or 0 if the server has no process.
   [[nodiscard]] result<int> server_pid(const std::string& id) const;
-  /// The names of the nodes that have connected to the registry at some time. IceGrid's registry also lists nodes that
-  /// are only named in an application.
+  /// The names of the nodes that have been connected since the replica started, or that it still expects. IceGrid's
+  /// registry also lists nodes that are only named in an application.
   [[nodiscard]] result<std::vector<std::string>> seen_nodes() const;
 
   [[nodiscard]] result<void> add(const IceGrid::ApplicationDescriptor& descriptor, const waiting& wait = {}) const;

@@ -152,8 +152,8 @@ result<server_states> read_server_states(const admin_client& client) {
       if (!admin.isServerEnabled(id)) disabled.insert(id);
     });
     if (!disabled.empty()) ask_each(ask_state);
-    // Make one more pass that asks nothing. It marks a server as unknown if its node was added to `doubted_nodes` only
-    // after the server had been read.
+    // Make one more pass that reads no server's state. It marks a server as unknown if its node was added to
+    // `doubted_nodes` only after the server had been read.
     ask_each([](const std::string&) {});
     std::erase_if(disabled, [&](const std::string& id) { return unknown.contains(id); });
     server_states out;

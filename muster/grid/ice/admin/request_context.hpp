@@ -4,9 +4,9 @@
 /// for. IceGrid and release 0.1.0 ignore them.
 namespace muster::ice::request_context {
 
-/// Set when adding or syncing an application. The change then fails unless each connected node confirms that its
-/// servers match the descriptor. The value says whether a server gets changed properties while it runs (`live`) or is
-/// restarted (`restart`).
+/// Set when adding or syncing an application. The change then fails unless each connected node confirms that the
+/// application's servers match the descriptor. The value says whether a server gets changed properties while it runs
+/// (`live`) or is restarted (`restart`).
 inline constexpr const char* update = "Muster.Update";
 inline constexpr const char* live = "live";
 inline constexpr const char* restart = "restart";
@@ -20,7 +20,8 @@ inline constexpr const char* rollout = "Muster.Rollout";
 /// sync end a rollout.
 inline constexpr const char* force = "Muster.Force";
 
-/// Makes `getAllNodeNames` return only the nodes that have connected to the replica at some time.
+/// Makes `getAllNodeNames` return only the nodes that have been connected since the replica started, or that it still
+/// expects.
 inline constexpr const char* seen_nodes = "Muster.SeenNodes";
 
 }  // namespace muster::ice::request_context

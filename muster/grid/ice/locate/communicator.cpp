@@ -102,7 +102,7 @@ void set_daemon_properties(const config::locator_settings& locator, property_set
   // Keep Ice from opening syslog a second time, with Ice's default facility. This program writes to syslog itself.
   setter.force("Ice.UseSyslog", "");
   // Turn off Ice's warning about unused properties. This program reads its properties without Ice, so Ice would report
-  // them all.
+  // them as unused.
   setter.force("Ice.Warn.UnusedProperties", "");
   setter.force("Ice.ServerIdleTime", "0");
   // Delays the admin adapter, so that this program can first install a `Process` facet that ends the process cleanly.

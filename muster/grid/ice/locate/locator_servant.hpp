@@ -69,8 +69,8 @@ class locator_servant final : public byte_servant {
   /// nothing, unless the request concerns a server that is still in IceGrid.
   [[nodiscard]] bool ask_icegrid(IceInternal::Incoming& incoming, const adapter_request& request,
                                  const locator::view& view, const Ice::Current& current);
-  /// Answers the lookup, after starting a server if necessary. Call this only after `request.preference`, the order of
-  /// the replica group's members, has been decided.
+  /// Answers the lookup, after starting a server if necessary. Call this only after `request.preference`, which can
+  /// reorder or exclude the replica group's members, is final.
   void answer_or_activate(waiting_request request);
   [[nodiscard]] locator::locate_result find_again(const waiting_request& request, const locator::view& view);
   void answer_after_activation(waiting_request request, locator::activation_candidates candidates);

@@ -9,7 +9,7 @@
 namespace muster::ice {
 
 /// Sets the host in the adapter's published endpoints. The first rule that applies is used:
-/// - If `PublishedEndpoints` is set, nothing changes.
+/// - If `PublishedEndpoints` or `Router` is set, nothing changes.
 /// - If `PublishedHost` is set, that host is published, as in Ice 3.8.
 /// - A TLS endpoint publishes `host_name` if the certificate contains that name but not the endpoint's address, because
 ///   a peer that checks names would reject the address.

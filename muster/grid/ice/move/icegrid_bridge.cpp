@@ -168,7 +168,7 @@ void icegrid_bridge::note_ping(bool is_muster, const std::string& failure) {
     if (!std::exchange(is_pinging_registrations_, true)) ping_registrations();
   } else {
     takes_registrations_ = false;
-    refusal_.clear();  // IceGrid is down, which explains any earlier failed calls
+    refusal_.clear();  // IceGrid cannot be reached, which explains any earlier failed calls
   }
   publish_trouble();
 }

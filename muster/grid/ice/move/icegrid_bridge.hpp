@@ -66,7 +66,7 @@ class icegrid_bridge final : public old_grid {
   std::atomic<bool> takes_registrations_{false};
   actor_kernel::guarded<std::set<std::string>> unregistered_;
   // Only `strand_` uses the following members.
-  /// Callbacks that wait for IceGrid's first answer; empty afterwards.
+  /// Callbacks that wait for IceGrid's first answer. The list is empty unless that answer is still awaited.
   std::vector<std::function<void()>> on_first_contact_;
   std::string ping_failure_;
   std::string registration_failure_;

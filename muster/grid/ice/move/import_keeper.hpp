@@ -55,7 +55,7 @@ class import_keeper {
   std::atomic<bool> is_stopping_{false};
   std::atomic<std::shared_ptr<const std::string>> trouble_{std::make_shared<const std::string>()};
   Ice::CommunicatorPtr communicator_;
-  std::string logged_trouble_;  ///< the problem that was logged last; used only on the strand `reporter_`
+  std::string logged_trouble_;  ///< the problem that was seen last; used only on the strand `reporter_`
   // Only `follower_` uses these members. That strand makes blocking calls.
   std::optional<import_notes> notes_;
   server_repairs repairs_;

@@ -21,8 +21,8 @@ namespace muster::ice {
 /// Returns the configuration lines that must still be added to IceGrid's master, so that discovery and Glacier2 find
 /// Muster instead.
 [[nodiscard]] std::vector<std::string> lines_to_retire(const config::property_map& properties);
-/// Whether this icegridnode disables servers that fail (`IceGrid.Node.DisableOnFailure`). Returns false if the node's
-/// properties cannot be read.
+/// Whether this icegridnode disables every server that fails, whatever its activation mode
+/// (`IceGrid.Node.DisableOnFailure`). Returns false if the node's properties cannot be read.
 [[nodiscard]] bool disables_on_failure(const admin_client& client, const std::string& node);
 
 /// Returns one sentence for each setting that would break a migration, with the configuration line to change. `ports`

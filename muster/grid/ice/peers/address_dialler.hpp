@@ -10,7 +10,8 @@
 
 namespace muster::ice {
 
-/// Connects to a single address of a peer, and then identifies the peer by calling `peer_request::question`.
+/// Connects to a single address of a peer, and then identifies the peer by calling `peer_request::question`, if that is
+/// set.
 class address_dialler {
  public:
   using outcome_handler = std::function<void(const attempt_outcome&)>;

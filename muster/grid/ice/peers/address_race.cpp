@@ -32,7 +32,7 @@ Ice::EndpointSeq usable_endpoints_of(const peer_request& request) {
   return out;
 }
 
-/// Whether `peer` is a different process than `wanted`, which is the case if it publishes a host that `wanted` lacks.
+/// Whether `peer` is a different peer than `wanted`. That is assumed if it publishes a host that `wanted` lacks.
 bool is_other_than(const Ice::ObjectPrx& wanted, const peer_contact& peer) {
   return peer.answer && !std::ranges::includes(hosts_of(wanted), hosts_of(*peer.answer));
 }

@@ -25,8 +25,8 @@ class attempt_schedule {
 
   struct candidate {
     unsigned rank{0};  ///< lower ranks start first; equal ranks start in the order in which they were added
-    /// If true, this address is tried only when all other addresses have failed, or after half of the timeout. So a
-    /// plain connection does not win against one with TLS merely because it is faster.
+    /// If true, this address is tried only when all addresses that are not fallbacks have failed, or after half of the
+    /// timeout. So a plain connection does not win against one with TLS merely because it is faster.
     bool is_fallback{false};
   };
 
@@ -36,8 +36,8 @@ class attempt_schedule {
   /// Adds the addresses of one endpoint. All candidates are numbered from 0, in the order of their arrival.
   void handle_lookup(std::span<const candidate> found, instant now);
   void handle_failure(std::size_t number, instant now);
-  /// Starts the remaining attempts now, and gives them at most `down_grace`. Call this when the peer's host has refused
-  /// a connection.
+  /// Makes all eligible candidates due now, and leaves all attempts at most `down_grace` to finish. Call this when the
+  /// peer's host has refused a connection.
   void handle_peer_down(instant now) noexcept;
 
   /// Returns the number of an address that should be tried now. Call this repeatedly until it returns nullopt.

@@ -19,9 +19,10 @@ namespace muster::ice {
 /// A peer that has answered.
 struct peer_contact {
   peer_address address;
-  Ice::ConnectionPtr connection;             ///< null if the object is in this process
-  std::shared_ptr<Ice::ObjectPrx> proxy;     ///< the request's proxy, bound to that connection
-  std::shared_ptr<Ice::ObjectPrx> answer{};  ///< the endpoints that the peer reported when asked to identify itself
+  Ice::ConnectionPtr connection;          ///< null if the object is in this process
+  std::shared_ptr<Ice::ObjectPrx> proxy;  ///< the request's proxy, bound to that connection
+  /// The result of `peer_request::question`: a proxy with the endpoints that the peer publishes. It may be null.
+  std::shared_ptr<Ice::ObjectPrx> answer{};
 };
 
 using proxy_handler = std::function<void(const std::shared_ptr<Ice::ObjectPrx>&)>;
@@ -77,7 +78,8 @@ struct peer_request {
   /// If true, the peer counts as down once it refuses a connection at any endpoint that has another machine's IP
   /// address. Set this if the caller has an alternative to this peer.
   bool fails_fast{false};
-  /// Called immediately for each TLS rejection, while the attempts at other addresses continue.
+  /// Called immediately for a TLS rejection, while the attempts at other addresses continue. A rejection at one of this
+  /// machine's own addresses is reported only if the peer has no address elsewhere.
   std::function<void(const failed_attempt&)> on_rejection{};
 };
 

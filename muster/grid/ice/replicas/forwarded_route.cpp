@@ -78,8 +78,8 @@ void replica_servant::callRouteAsync(std::string authorization, std::string addr
                                      std::function<void(int, const std::string&)> response,
                                      std::function<void(std::exception_ptr)>, const Ice::Current& current) {
   const api::responder done = [response = std::move(response), is_read = method == "GET"](api::response answer) {
-    // Replace an oversized answer with an error. It could exceed the slave's Ice.MessageSizeMax, and the slave would
-    // then close the connection.
+    // Replace an oversized answer to a read with an error. It could exceed the slave's Ice.MessageSizeMax, and the
+    // slave would then close the connection.
     if (is_read && answer.body.size() > forwarded_answer_bytes_max) {
       answer =
           api::to_response({errc::limit_exceeded, "the answer is too large to pass through a slave; ask the master"});

@@ -99,8 +99,8 @@ class replica_transport final : public registry::transport, public std::enable_s
   replica_transport(Ice::CommunicatorPtr communicator, replica_transport_options options, event_log& log);
   void make_bidirectional_adapter();
   [[nodiscard]] std::shared_ptr<replica_link> find(replication::peer_id peer) const;
-  /// Returns the link of the latest handshake with the replica `name`, or null. Ignores replicas that have no database,
-  /// or a different database than the history `own`.
+  /// Returns the link of the latest handshake with the replica `name`, or null. Ignores replicas that have no database.
+  /// If the history `own` has a database, also ignores replicas with a different one.
   [[nodiscard]] std::shared_ptr<replica_link> find(const std::string& name, const replication::history& own) const;
   void note_handshake(const replica_link& link, const replication::self_description& sender);
   /// Forwards a registration to the master. `send` starts the request. It gets the master's proxy and the callbacks for

@@ -66,9 +66,9 @@ bool search_ledger::is_alias(const locator_entry& silent) const {
     if (!other.replica || other.address.port != address.port || other.address.host == address.host) return false;
     const auto found = replicas_.find(*other.replica);
     if (found == replicas_.end() || found->second.state != progress::answered) return false;
-    // Debian maps a machine's own name to 127.0.1.1, so treat that address as another address of this replica. The
-    // exception is a replica that itself answers at a loopback address: 127.0.1.1 may then be another replica on the
-    // same machine.
+    // Debian maps a machine's own name to 127.0.1.1, so treat that address as another address of this replica. Do not
+    // do that if this replica has reached itself only on loopback, because it may well have been meant to join other
+    // replicas.
     if (*other.replica == own_key && !address.name.empty() && address.host == "127.0.1.1") {
       return !other.address.host.starts_with("127.");
     }

@@ -18,9 +18,9 @@ class login_guard {
   /// Looks for a role in the locator's certificate. Call it after the locator has answered. An agent's local locator
   /// has no TLS, and so no certificate.
   void note_locator(const Ice::ObjectPrx& locator);
-  /// Returns the proxy at which to log in. If the grid's certificates have no roles, that is `registry` itself.
-  /// Otherwise the proxy is bound to a connection whose peer has the role `server`, and any other peer gives the error
-  /// `unavailable`. Throws the exceptions of `ice_getConnection`.
+  /// Returns the proxy at which to log in. If roles are not in use, or the registry runs in the same communicator, that
+  /// is `registry` itself. Otherwise the proxy is bound to a connection whose peer has the role `server`, and any other
+  /// peer gives the error `unavailable`. Throws the exceptions of `ice_getConnection`.
   [[nodiscard]] result<std::shared_ptr<Ice::ObjectPrx>> check(const std::shared_ptr<Ice::ObjectPrx>& registry);
 
  private:
