@@ -37,8 +37,8 @@ class port_budget {
   /// The part of the budget that one connection holds.
   class share {
    public:
-    /// The budget calls `evict` when it is exceeded. `evict` must drop the connection's request and free its memory. It
-    /// must not destroy a share.
+    /// `evict` is called when the budget is exceeded and this share is the largest. `evict` must drop the connection's
+    /// request and free its memory. It must not destroy a share.
     share(std::shared_ptr<port_budget> budget, std::function<void()> evict);
     share(const share&) = delete;
     share& operator=(const share&) = delete;

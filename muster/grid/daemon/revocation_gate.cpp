@@ -47,7 +47,8 @@ struct revocation_gate::state {
     return true;
   }
 
-  /// Returns whether the peer's certificate is revoked, and logs a warning if so. The caller holds the mutex.
+  /// Returns whether the peer's certificate is revoked. If so, logs a warning, at most once a minute for each name. The
+  /// caller holds the mutex.
   [[nodiscard]] bool refuses(const connection& peer) {
     if (!is_revoked(revoked, peer.certificate)) return false;
     if (is_line_due(peer.certificate.name)) {

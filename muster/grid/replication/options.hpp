@@ -43,7 +43,7 @@ struct options {
   /// `role`.
   bool has_arbiter{false};
   /// The configured endpoints of the grid's replicas. An empty replica creates a grid only after each of them has
-  /// answered. Once their host names are resolved, the addresses passed to `replica::handle_locators` replace them.
+  /// answered. Unless the list is empty, `replica::handle_locators` replaces it with the resolved addresses.
   std::vector<std::string> locators{};
   /// Text to append when a message advises deleting the arbiter's record, such as " with `etcdctl del /muster/grid`".
   std::string record_removal{};
@@ -64,14 +64,15 @@ struct options {
   duration takeover_timeout{std::chrono::seconds{5}};
   /// The timeout for each step of a switchover: until the successor has all changes, and until it serves.
   duration handover_timeout{std::chrono::seconds{10}};
-  /// The minimum time between two switchovers that are caused by a full disk. Without it, the master role would keep
-  /// moving if all disks are full.
+  /// Each replica hands over the master role because of a full disk at most once in this time. Otherwise the master
+  /// role would keep moving if all disks are full.
   duration full_disk_handover_interval{std::chrono::minutes{10}};
   /// How long a starting master waits for the answers of other replicas.
   duration startup_check_timeout{std::chrono::seconds{2}};
   /// How long a slave that searches for a master waits for the answers of other replicas.
   duration discovery_timeout{std::chrono::seconds{2}};
-  /// After a searching slave has found a master, how long it still waits for a master with a higher term to answer.
+  /// After a searching slave has found a suitable master, how long it still waits for a master with a higher term to
+  /// answer.
   duration discovery_grace{std::chrono::milliseconds{200}};
   /// A starting slave serves only once it has caught up, so that it never answers "not found" for an acknowledged
   /// change. These timeouts limit its wait for a master's answer, and then for the catch-up.
@@ -85,8 +86,8 @@ struct options {
   /// When a slave has almost caught up, the master delays its answers to callers, so that the slave can fetch the last
   /// changes and become active. If the slave takes longer than this, the master stops waiting for it.
   duration join_timeout{std::chrono::milliseconds{500}};
-  /// After a slave has exceeded `join_timeout`, the master does not delay its answers for that slave again for this
-  /// long.
+  /// After a slave has exceeded `join_timeout`, this much time passes before the master again delays its answers to let
+  /// that slave catch up.
   duration join_retry_delay{std::chrono::seconds{30}};
   /// How long the master waits for the acknowledgement of one message while a slave catches up.
   duration catch_up_timeout{std::chrono::seconds{30}};

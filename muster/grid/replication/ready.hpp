@@ -92,7 +92,7 @@ enum class event_kind : std::uint8_t {
   // Events that occur only with an arbiter:
   took_over,         ///< this replica has become the master; the message gives the reason
   record_changed,    ///< the arbiter's list of replicas has changed, or automatic failover was paused or resumed
-  takeover_trouble,  ///< automatic failover is blocked, because the arbiter fails or an operator must decide
+  takeover_trouble,  ///< the arbiter fails, the leadership is unconfirmed, or an operator must decide
 };
 
 [[nodiscard]] std::string_view to_string(event_kind value) noexcept;

@@ -97,16 +97,16 @@ class replica {
   void handle_discovery_complete(std::uint64_t round, instant now);
   /// Reports the addresses to which `options::locators` resolved in the search with this `round` number.
   void handle_locators(std::vector<std::string> addresses, std::uint64_t round);
-  /// Reports whether the search for replicas with this `round` number has reached one peer. Report `reach::answered`
-  /// only after passing the peer's answer to `handle_message`, or if the peer is this replica itself.
+  /// Reports the outcome of contacting one peer in the search for replicas with this `round` number. Report
+  /// `reach::answered` only after passing the peer's answer to `handle_message`, or if the peer is this replica itself.
   void handle_contact(const contact& outcome, std::uint64_t round);
   /// Removes an entry of `known_replicas`, because its address now belongs to another grid.
   void forget_replica(const replica_info& known, instant now);
   /// This replica's endpoints have changed, or have just become known. The replica announces them immediately.
   void handle_endpoints(bytes endpoints, instant now);
-  /// Called when the client endpoints have opened. A master then searches for other masters, and again before it
-  /// accepts its first change. Two masters that start together may have missed each other so far, because each may know
-  /// only the other's client endpoints.
+  /// Called when the client endpoints have opened. A master that knows other replicas and has no arbiter then searches
+  /// for other masters, and again before it accepts its first change. Two masters that start together may have missed
+  /// each other so far, because each may know only the other's client endpoints.
   void handle_listening(instant now);
   /// Reports that a node has seen a later term than this master's. Passing no `evidence` clears the report. A node's
   /// report is not enough to depose a master, so the master only searches for its successor, and `is_outdated` returns

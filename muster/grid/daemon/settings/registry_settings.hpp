@@ -192,7 +192,7 @@ struct registry_settings {
   std::vector<std::string> master_names{};  ///< with RequireReplicaCertCN: the replicas that may act as master
   arbiter::options arbiter{};
   std::string first_role{};    ///< the role at the first start: `master`, `slave`, or empty if `replica_name` decides
-  bool requires_roles{false};  ///< a peer's certificate must have the role that its requests need
+  bool requires_roles{false};  ///< a peer's certificate must be issued for that peer's role
   bool accepts_deployments{true};
   std::string icegrid_locator{};  ///< IceGrid's locator; empty except during a migration from IceGrid
 

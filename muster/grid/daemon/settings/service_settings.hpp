@@ -24,7 +24,7 @@ struct dns_settings {
 
 struct service_settings {
   std::string datacenter{"dc1"};  ///< in lower case
-  bool checks_callers{true};      ///< a health check may target the address of the client that registered it
+  bool checks_callers{true};      ///< the master may run a check against the address that registered it
   std::vector<ip_network> check_networks{};
   std::chrono::seconds remove_after_min{};
   std::chrono::seconds adapter_check_interval{};  ///< if zero, dynamic adapters are not checked

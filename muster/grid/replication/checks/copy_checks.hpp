@@ -4,8 +4,8 @@
 #include "muster/grid/replication/journal/durable_meta.hpp"
 #include "muster/grid/replication/protocol/messages.hpp"
 
-/// Pure functions that decide which database wins when a restored or cloned *copy* meets the *original* from which it
-/// was made. See docs/internals/adr/0033-a-machine-knows-its-grid.md.
+/// Pure functions that decide which database wins when a restored or cloned *copy* meets the *original*: the history
+/// that has continued without the copy. See docs/internals/adr/0033-a-machine-knows-its-grid.md.
 namespace muster::replication {
 
 /// Whether a restored or cloned copy of a database has replaced the original. That is the case if either of these

@@ -161,8 +161,9 @@ std::optional<conflict_message> reason_not_to_start(const self_description& self
     return std::nullopt;  // An earlier start with --force has given up the changes of `other`.
   }
   const serial fork = found.fork;
-  // Decide which changes of `other` must not be lost. Normally these are all acknowledged changes. After a takeover
-  // that cannot be undone, they are only the changes that reached a second replica (`replicated`).
+  // Decide which changes of `other` must not be lost. Normally these are all changes whose callers may have been told
+  // of success (`acknowledged`). After a takeover that cannot be undone, they are only the changes that reached a
+  // second replica (`replicated`).
   const serial must_keep_up_to = is_takeover_final ? other.history.replicated : other.history.acknowledged;
   if (must_keep_up_to > fork) {
     return conflict_message{
@@ -315,8 +316,9 @@ std::optional<std::string> reason_to_step_down(const self_description& self, con
   if (other.incarnation == self.incarnation) return std::nullopt;
   const auto found = compare(self.history, other.history);
   if (is_starting_master(other) || other.phase == phase::read_only) return std::nullopt;
-  // A master on a restored or cloned database steps down for the master of the original. The exception is an original
-  // older than 0.4.0 (recognized by its missing digest), which steps down itself when it meets a copy.
+  // A master on a restored or cloned database steps down for the master of the original, unless the copy has already
+  // replaced the original. It does not do so for a master older than 0.4.0 (recognized by its missing digest), because
+  // that master steps down itself when it meets a copy.
   if (is_serving_master(other) && other.evidence.digest && is_stray_copy(self, other)) {
     return copy_message(other).text();
   }

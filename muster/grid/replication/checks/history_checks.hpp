@@ -73,7 +73,8 @@ struct start_verdict {
   /// The number of the term to begin; nothing for a restart without --force. A forced start always begins a term above
   /// all known ones, so that the master's new changes cannot be confused with the changes that it gives up.
   std::optional<std::uint64_t> new_term_number;
-  /// The changes of other replicas that a start with --force gives up. Stored in `durable_meta::abandoned`.
+  /// The changes of other replicas that a start with --force gives up. Set whenever --force begins a new term, and
+  /// stored in `durable_meta::abandoned`.
   std::optional<abandoned_history> abandoned{};
 
   /// The cause of the refusal, followed by the remedy for a failed promotion.
@@ -92,8 +93,8 @@ struct start_verdict {
 /// - holds changes that `self` lacks, and whose callers may have been told of success (`history::acknowledged`);
 /// - has a database while `self` has none.
 ///
-/// A replica on a copied database that will step down for `self` does not prevent the start. --force overrides these
-/// refusals, but it overrides the first one only together with --readonly.
+/// A replica on a copied database that will step down for `self`, or follow it, does not prevent the start. --force
+/// overrides these refusals, but it overrides the first one only together with --readonly.
 ///
 /// `self` has *replaced* a master that has the same database and a lower term. If that master still serves, the
 /// takeover must also be *final*: the current term of `self` must have had a change or a slave, or that master must

@@ -23,9 +23,9 @@ enum class answer_verdict : std::uint8_t {
   invited,   ///< drop the answer, and send the sender an `invitation` to join the asker's grid
 };
 
-/// Decides whether to accept the answer of `sender` to a search for replicas by `asker`. An answer from another grid
-/// counts only if the operator has configured its address, because that grid may have reused an old address.
-/// `keeps_role` is the asker's `options::keeps_role`.
+/// Decides whether to accept the answer of `sender` to a search for replicas by `asker`. Another grid may have reused
+/// an old address, so an answer from another grid counts only if the operator has configured that address. `keeps_role`
+/// is the asker's `options::keeps_role`.
 [[nodiscard]] answer_verdict judge_answer(const self_description& asker, const self_description& sender,
                                           const trail& way, bool keeps_role);
 

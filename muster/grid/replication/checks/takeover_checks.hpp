@@ -29,7 +29,7 @@ struct candidacy {
   const history& furthest;
   election_reason reason{};
   bool is_expired{false};            ///< the master has stopped renewing the record
-  bool has_seen_master_exit{false};  ///< the master has closed its connection, so it has probably exited
+  bool has_seen_master_exit{false};  ///< the master seems to have exited; see `follower::has_seen_master_exit`
   bool may_bootstrap{false};         ///< the slave has searched long enough for replicas with data, and has found none
   /// The slave has had no master for `takeover_timeout`, and reaches at least `active_slaves_min` other slaves without
   /// a master. Always false if that minimum is 0.

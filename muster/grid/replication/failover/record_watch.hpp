@@ -84,8 +84,8 @@ class record_watch {
   std::optional<instant> unchanged_since_;
 
   std::optional<instant> failing_since_;
-  /// Whether a write to the arbiter has failed. If so, a successful read does not prove that the arbiter has recovered,
-  /// because it may be full or may deny writes.
+  /// Whether a write to the arbiter has failed since the record last changed. If so, a successful read does not prove
+  /// that the arbiter has recovered, because it may be full or may deny writes.
   bool has_failed_to_write_{false};
   std::string failure_;
   std::optional<error> obstacle_;

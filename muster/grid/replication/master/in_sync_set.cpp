@@ -54,8 +54,9 @@ void in_sync_set::check_leadership(const std::optional<conditions::arbiter_fault
   shared_.report(event_kind::takeover_trouble, shared_.options.name, shared_.text_of(*unconfirmed_));
 }
 
-// When this master, unless it renews the arbiter's record, must assume that it may be replaced. This is well before a
-// slave may take over, so that the master has time to release the objects that clients have allocated.
+// When the renewal of the arbiter's record becomes overdue. From then on, the leadership counts as unconfirmed while an
+// in-sync slave is not active. This is well before a slave finds the record expired, so that the master has time to
+// release the objects that clients have allocated.
 instant in_sync_set::renewal_overdue_at() const noexcept {
   return renewed_at_ + shared_.options.takeover_timeout * 4 / 5;
 }

@@ -159,8 +159,8 @@ void leader::advance(instant now) {
     return proposals_.fail_waiting(serial{}, shared_.history().last, shared_.text_of(*unconfirmed));
   }
   if (active_slaves >= shared_.options.active_slaves_min) {
-    // Acknowledge nothing while a slave in the arbiter's record is not active, because that slave could take over
-    // without these changes.
+    // Acknowledge nothing while a slave that the arbiter's record may list is not active, because that slave could take
+    // over without these changes.
     if (in_sync_.lacks_slave()) return;
     shared_.journal.advance_acknowledged(held_by_all_slaves, now);
     // A change is *replicated* once another replica holds it. Without slaves, it is acknowledged but not replicated.

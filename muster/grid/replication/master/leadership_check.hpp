@@ -11,8 +11,8 @@ namespace muster::replication {
 
 /// Proves that no slave had replaced this master at some moment. A change gets that proof from the slaves'
 /// acknowledgements. A request that writes nothing must instead wait for a new *leadership check*. The check passes
-/// when all active slaves and all slaves in the arbiter's record have answered a heartbeat, or when the arbiter
-/// confirms a renewal. One check runs at a time. Raft calls this ReadIndex.
+/// when all active slaves and all slaves that the arbiter's record may list have answered a heartbeat, or when the
+/// arbiter confirms a renewal. One check runs at a time. Raft calls this ReadIndex.
 class leadership_check {
  public:
   using number = std::uint64_t;

@@ -28,7 +28,7 @@ struct grid_record {
   listed_replica holder;
   std::vector<listed_replica> slaves{};
   std::uint64_t renewal{0};  ///< rises with each write, because Kubernetes ignores a write that changes nothing
-  serial acknowledged{};     ///< each listed replica has all changes up to this serial; 0 in a record of release 0.2.0
+  serial acknowledged{};     ///< each listed replica had all changes up to this serial; 0 in a record of release 0.2.0
   bool is_paused{false};
   bool is_founding{false};  ///< no change has been acknowledged yet, so any replica may take over
 

@@ -30,7 +30,7 @@ enum class role : std::uint8_t { master, slave };
 enum class phase : std::uint8_t {
   asking,         ///< master: asks the replicas that it knows whether it may serve
   copying,        ///< either role: copies another replica's database, e.g. for --initdb-from-replica
-  storing_role,   ///< either role: stores its role, and on a master the term; printed as "beginning"
+  storing_role,   ///< either role: stores its role (a master also database id and term); printed as "beginning"
   serving,        ///< master: accepts changes
   stepped_down,   ///< master: has met another master or a later term, and cannot follow a successor yet
   searching,      ///< slave: looks for the master of the highest term

@@ -128,7 +128,7 @@ void database_copy::handle_opened(peer_id from, const opened& received, instant 
   const auto found = compare(shared_.history(), source.history);
   const bool has_tail = found.has_same_database() && shared_.history().last > found.fork;
   // If the source's database was restored or started with --force, the operator has already chosen to discard the
-  // changes that only this replica has.
+  // changes that the source lacks.
   const bool given_up = found.shortfall != shortfall::by_promotion;
   if (has_tail && tail_.begin(found.fork, source, given_up)) return enter(stage::saving_tail);
   continue_receiving(now);

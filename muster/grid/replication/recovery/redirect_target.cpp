@@ -24,8 +24,8 @@ void redirect_target::observe(const self_description& other, instant now) {
 
 void redirect_target::advance(instant now) {
   if (!target_) return;
-  // Forget the redirect target after a long silence. This replica searches for the others within that time, so a
-  // running target would have answered.
+  // Forget the redirect target after a long silence. A replica without a session searches for the others within that
+  // time, so a running target would have answered.
   const bool is_silent = now >= heard_at_ + 3 * shared_.options.retry_delay_max;
   if (is_silent || shared_.is_master_now() || shared_.phase() == phase::active) target_.reset();
 }

@@ -28,8 +28,8 @@ result<void> rejoin_runner::begin(operation_slot::on_done done, instant now) {
   if (auto allowed = check_role(); !allowed) return allowed;
   shared_.operation.begin(operations::rejoin{stage::searching, now, now + search_time}, std::move(done));
   discovery{}.begin(shared_, now, search_time);
-  // Claim the phase `copying` in the search, because only then is the answer of a master with another database accepted
-  // (see `judge_answer`).
+  // Claim the phase `copying` in the search, so that a master with another database is accepted at any configured
+  // address, even that of a known replica (see `judge_answer`).
   shared_.effects.discovery->question.from.phase = phase::copying;
   return {};
 }
@@ -38,7 +38,7 @@ void rejoin_runner::handle_order(peer_id from, const rejoin& order, const std::o
                                  instant now) {
   if (order.id == last_order_) return answer_order(from, order.id, last_order_outcome_);
   if (!is_serving_master(order.from)) return;
-  // Reject a resent order again, so that it does not run after the operator has seen it fail.
+  // If a rejected order is resent, reject it again. It must not run after the operator has seen it fail.
   if (order.id == rejected_order_) return answer_order(from, order.id, rejection_);
   if (const auto free = shared_.operation.check_free(); !free) {
     rejected_order_ = order.id;

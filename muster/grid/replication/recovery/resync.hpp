@@ -8,8 +8,8 @@ namespace muster::replication {
 // two cases that need one.
 
 /// Whether `received` comes from this replica's former grid, after this replica has lost its disk and created an empty
-/// grid. That grid is recognized because the message lists this replica's name. If so, this replica returns to that
-/// grid as a slave.
+/// grid. If so, this replica returns to its former grid as a slave. Such a message lists this replica's name, because
+/// the sender remembers that name or is configured with this replica's address.
 [[nodiscard]] bool is_call_of_former_grid(const shared_state& own, const describe& received);
 
 /// Whether this master has set its corrupt database aside, and `other` is a slave with all its changes.

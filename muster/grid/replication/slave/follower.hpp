@@ -56,7 +56,7 @@ class follower {
   /// Keeps any search for a master running until `end`, so that the slave opens no session before then.
   void hold_search_until(instant end) noexcept { search_held_until_ = end; }
   void stop();
-  /// Stops following, because this replica is about to become the master. Call `start` to follow again.
+  /// Stops following, because this replica is trying to become the master. Call `start` to follow again.
   void stand_for_master();
   /// Continues with work that had to wait while the store was busy with another write.
   void resume_writes(instant now);
@@ -123,7 +123,7 @@ class follower {
   // Finding a master and opening a session (in follower.cpp):
   void search(instant now);
   /// Called when a master announces itself during a search. Makes the next search begin soon, because the current one
-  /// may have asked that master before it was serving.
+  /// may have asked that master before it was serving, and may now be waiting only for dead addresses.
   void hurry_search_for(const self_description& master, instant now);
   void back_off(instant now);
   void finish_search(instant now);

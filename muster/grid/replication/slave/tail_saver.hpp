@@ -6,8 +6,8 @@
 
 namespace muster::replication {
 
-/// Saves the changes that only this replica has (its `diverged_tail`) to a file before a snapshot replaces its data,
-/// and logs that for the operator.
+/// Before a snapshot replaces a replica's data, saves the changes that the snapshot's sender lacks (the
+/// `diverged_tail`) to a file, and logs that for the operator.
 class tail_saver {
  public:
   explicit tail_saver(shared_state& shared) noexcept : shared_{shared} {}

@@ -8,8 +8,8 @@
 namespace muster::replication {
 
 /// The state of a master without an arbiter that has stepped down, and may not become a slave yet. It keeps searching
-/// until it can follow another master, or can resume because the grid has no master. Its searches also let the other
-/// replicas notice it and report it as a problem.
+/// until it can follow another master, or can resume because the master role is vacant (see `is_role_vacant`). Its
+/// searches also let the other replicas notice it and report it as a problem.
 class deposed final : public role_state {
  public:
   deposed(const replica_parts& parts, to::deposed entry, instant now)

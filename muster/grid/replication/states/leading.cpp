@@ -48,7 +48,8 @@ void leading::observe(const self_description& other, instant now) {
 void leading::resign(const step_down& cause) {
   stepped_down_ = conditions::stepped_down{cause.reason};
   stop(cause.becomes_slave ? refusal::not_master : refusal::stepped_down, {errc::not_master, cause.reason});
-  // Fail the running operation. A rejoin continues, because it is the remedy for a master that has met another master.
+  // Fail the running operation, unless it is a switchover in which this master is already resigning. A rejoin also
+  // continues, because it is the remedy for a master that has met another master.
   if (shared_.operation.get<operations::rejoin>() == nullptr && !switchover_.is_resigning()) {
     shared_.operation.finish(fail(shared_.operation.interruption()));
   }

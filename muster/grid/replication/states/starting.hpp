@@ -47,8 +47,8 @@ class starting final : public role_state {
   /// accepting changes.
   [[nodiscard]] result<void> check_rejections(start_kind kind, const std::vector<self_description>& others) const;
   [[nodiscard]] bool may_yield_to(const self_description& other) const;
-  /// Whether this former master should wait for its successor instead of exiting. That is so if the slave `other` knows
-  /// a later term, whose master may be one of the replicas that did not answer.
+  /// Whether this former master should wait for its successor instead of exiting. This requires that the slave `other`
+  /// knows a later term, whose master may be one of the replicas that did not answer.
   [[nodiscard]] bool may_await_successor(const self_description& other) const;
   /// Whether a restarting master must wait for the outcome of a slave's concurrent promotion. That slave gives up if it
   /// has heard from this master, so the grid would have no master if this one gave up too.

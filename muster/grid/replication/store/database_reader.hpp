@@ -24,8 +24,8 @@ class database_reader {
   using row_visitor = std::function<result<void>(std::uint8_t table, std::uint64_t key, byte_view value)>;
   using change_visitor = std::function<result<void>(replication::serial number, byte_view change)>;
 
-  /// Opens the database, and reads its list of tables and its table `meta`. Corruption in these does not fail this
-  /// call; `check_metadata` reports it.
+  /// Opens the database, and reads its list of tables and its table `meta`. Accepts any LMDB file whose last commit is
+  /// known; `check_metadata` reports corrupt metadata or an unsupported format.
   [[nodiscard]] static result<database_reader> open(const std::filesystem::path& directory);
 
   /// Fails with `corrupt` if the list of tables or the table `meta` is corrupt, and with `incompatible` if the format

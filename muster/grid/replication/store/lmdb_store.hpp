@@ -41,10 +41,10 @@ class lmdb_store final : public replication::store {
   struct options {
     std::uint64_t map_bytes = std::uint64_t{100} << 20U;
     std::uint64_t map_limit_bytes = std::uint64_t{16} << 30U;
-    /// The part of the map that is kept for deletions. 0 selects 1/16 of `map_limit_bytes`, clamped to between 1 and 64
-    /// MiB, but at most half of `map_limit_bytes`.
+    /// The part of `map_limit_bytes` that is kept for deletions. 0 selects 1/16 of `map_limit_bytes`, clamped to
+    /// between 1 and 64 MiB, but at most half of `map_limit_bytes`.
     std::uint64_t reserve_bytes = 0;
-    unsigned warn_percent = 80;  ///< the first warning comes when the map or the disk is this full
+    unsigned warn_percent = 80;  ///< the first warning comes when the map (at its limit) or the disk is this full
     /// Receives warnings. Called on the thread that commits.
     std::function<void(const event&)> report{};
     /// The IceGrid instance name to record in the database. An empty name is not recorded.

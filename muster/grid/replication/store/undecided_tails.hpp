@@ -22,8 +22,8 @@ namespace muster::os {
 /// The numbers of the changes in `tail` that an operator has applied so far. Empty if the tail has no "undecided-"
 /// marker.
 [[nodiscard]] result<std::set<std::uint64_t>> read_applied(const std::filesystem::path& tail);
-/// Records which of the dropped changes in the file `tail` were applied again. Once all `total` changes are applied,
-/// the file no longer awaits an operator's decision.
+/// Records which of the dropped changes in the file `tail` were applied again, if that file awaits an operator's
+/// decision. Once all `total` changes are applied, the file counts as decided.
 [[nodiscard]] result<void> note_applied(const std::filesystem::path& tail, const std::set<std::uint64_t>& numbers,
                                         std::size_t total);
 /// The files of dropped changes in `directory` that await an operator's decision, as sorted absolute paths.
