@@ -107,8 +107,8 @@ struct actor_envelope {
 };
 
 [[nodiscard]] bytes encode(const actor_envelope& envelope);
-/// Parses an envelope. Fails with `incompatible` for an unknown version or kind, and with `corrupt` for malformed or
-/// oversized fields.
+/// Parses an `actor_envelope`. Fails with `incompatible` for an unknown version or kind, and with `corrupt` for
+/// malformed or oversized fields.
 [[nodiscard]] result<actor_envelope> decode_actor_envelope(byte_view input);
 /// An upper bound on the payload size of a `tell`, excluding its content.
 [[nodiscard]] std::size_t tell_overhead_bytes_max(std::string_view path, std::string_view name) noexcept;

@@ -76,13 +76,15 @@ void arbitration::handle_answer(const result<arbiter::record>& answer, instant n
     next_write_ = arbiter::record{record_.version, to_text(*next)};
     refresh();
   } else if (!std::exchange(failure_, {}).empty()) {
-    // Report the recovery only now, because an arbiter may answer reads but reject writes.
+    // Report that the arbiter works again only when nothing is left to write, because an arbiter may answer reads but
+    // reject writes.
     log_.emplace_back(severity::info, "roster_available");
   }
 }
 
 void arbitration::set_failure(std::string message) {
-  // Restart the roll call's timer, because the same failure may have kept the listed nodes from answering.
+  // Restart the wait for the listed nodes to prove that they are alive (the roll call), because the same arbiter
+  // failure may have kept them from answering.
   if (roster_.has_roll_call) unchanged_since_.reset();
   if (message != failure_) {
     log_.push_back(event{severity::warning, "roster_unavailable"}
@@ -113,7 +115,7 @@ void arbitration::update_lease(instant sent_at, instant now) {
     // answer arrived.
     expiry_ = sent_at + lease_;
   } else {
-    give_up_entry(now + interval());  // the delay lets running handlers finish
+    give_up_entry(now + interval());  // delay the entry's removal, so that running handlers can finish
   }
 }
 
@@ -124,7 +126,8 @@ void arbitration::update_timers(instant now) {
     if (former_removable.contains(entry.stamp)) {
       removable_at_.insert(former_removable.extract(entry.stamp));
     } else if (entry.node == self_ && entry.stamp != own_entry_) {
-      removable_at_[entry.stamp] = now;  // a delayed write added this entry, so it never gave a lease
+      // Remove this stray entry of this node immediately. A delayed write added it, so it never gave a lease.
+      removable_at_[entry.stamp] = now;
     } else if (entry.is_evicted) {
       removable_at_[entry.stamp] = now + with_clock_margin(entry.lease);
       log_.push_back(event{severity::warning, "host_evicted"}
@@ -179,7 +182,8 @@ void arbitration::evict_unreachable(roster& next, instant now) const {
 }
 
 // Adds this node to the roster, if possible. An unlisted node must not disturb a working side of a partition. So it
-// evicts unreachable nodes only after no listed node has answered a roll call (`roster::has_roll_call`).
+// first asks the listed nodes to prove that they are alive (`roster::has_roll_call`), and evicts unreachable nodes only
+// if none of them answers.
 void arbitration::try_enter(roster& next, roster_stamp stamp, instant now) {
   if (std::ranges::count(next.entries, self_, &roster::entry::node) > 0) return;
   const duration unchanged_for = now - *unchanged_since_;
@@ -200,8 +204,8 @@ void arbitration::try_enter(roster& next, roster_stamp stamp, instant now) {
 arbitration::effects arbitration::poll_effects(instant now) {
   effects out{.call = {}, .log = std::exchange(log_, {})};
   if (!can_call() || now < next_call_at_) return out;
-  // Without a valid lease, this node can forget the recently lost members. Any new lease comes from this call or a
-  // later one, whose answer shows whether the roster lists them.
+  // Forget the recently lost members if this node has no valid lease. That is safe, because a new lease requires a
+  // fresh roster, which shows whether those members may still be running actors.
   if (expiry_ <= now) lately_reached_.clear();
   ++call_count_;
   sent_at_ = now;

@@ -15,14 +15,17 @@
 
 namespace muster::cluster {
 
-/// Maintains this node's entry in the `roster`, and derives the node's lease from it. This class does no I/O, and only
-/// `tenant_group` uses it. docs/internals/protocols/placement.md has the rules.
+/// Maintains this node's entry in the `roster`, the arbiter's list of hosts. That entry gives the node its *lease*, a
+/// time-limited permission to run singletons and entities. This class does no I/O, and only `tenant_group` uses it.
+/// docs/internals/protocols/placement.md has the rules.
 ///
 /// Invariant: while a node has a lease, either the roster lists that node, or the roster gives no leases at all. So if
-/// two nodes have a lease, the one that entered later knows of the other, even if they are in different clusters.
+/// two nodes have a lease, the one that entered the roster later knows of the other, even if they are in different
+/// clusters.
 class arbitration {
  public:
-  /// How long a leaving node waits for the arbiter while it removes its entry: for each answer, and in total.
+  /// How long a leaving node waits for the arbiter to remove the node's entry. The first limit applies to each answer,
+  /// and the second to the whole removal.
   static constexpr duration release_timeout = std::chrono::seconds{2};
   static constexpr duration release_time_max = std::chrono::seconds{4};
 
@@ -49,12 +52,12 @@ class arbitration {
   [[nodiscard]] instant next_deadline(instant now) const noexcept;
 
   [[nodiscard]] instant expiry() const noexcept { return expiry_; }
-  /// The number of the last call that returned a roster.
+  /// The sequence number of the last call to the arbiter that returned a valid roster.
   [[nodiscard]] std::uint64_t answered_call() const noexcept { return answered_call_; }
   /// The other nodes that may be running singletons or entities. This node needs their consent before it takes over any
   /// work, even if it cannot reach them.
   [[nodiscard]] std::set<actor_node> possible_owners() const;
-  /// True after `handle_leave`, until the entry is gone or the time for its removal is up.
+  /// True while this leaving node is still trying to remove its entry from the arbiter's roster.
   [[nodiscard]] bool is_releasing(instant now) const noexcept { return may_be_listed_ && now < release_by_; }
   /// Explains why this node has no lease. Returns an empty string if the node does not want a lease.
   [[nodiscard]] std::string obstacle() const;
@@ -67,7 +70,8 @@ class arbitration {
   [[nodiscard]] bool can_call() const noexcept {
     return !sent_at_ && (wants_lease_ || may_be_listed_ || answered_call_ == 0);
   }
-  /// True if this node cannot reach the entry's node, and the entry is neither evicted nor scheduled for removal.
+  /// True if the entry is a candidate for eviction: its node is unreachable, and the entry is not already evicted or
+  /// scheduled for removal.
   [[nodiscard]] bool is_out_of_reach(const roster::entry& entry) const;
   void give_up_entry(instant removable_at);
   void set_failure(std::string message);
@@ -84,12 +88,13 @@ class arbitration {
   actor_node self_;
   bool wants_lease_{false};
   std::set<actor_node> reachable_;
-  // Members that have recently become unreachable or left. This node may have consented to their claims since it last
-  // read the roster, so they count as possible owners. The value is the number of the first call whose answer shows
-  // whether the roster lists the member.
+  // Members that have recently become unreachable or left. They may have taken over singletons or entities since this
+  // node last read the roster, so they count as `possible_owners`. Each maps to the number of the first call to the
+  // arbiter whose answer will show whether the roster lists that member.
   std::map<actor_node, std::uint64_t> lately_reached_;
 
-  // Identifies this node's current entry in the roster. Its earlier entries give it no lease.
+  // Identifies this node's current entry in the roster. Only that entry gives a lease, even if the roster still has
+  // older entries of this node.
   std::optional<roster_stamp> own_entry_;
   bool may_be_listed_{false};
   instant expiry_{instant::min()};
@@ -98,7 +103,8 @@ class arbitration {
 
   arbiter::record record_;
   roster roster_;  // parsed from `record_`
-  // When the current `record_` was first seen. A failed call resets it during a roll call (`roster::has_roll_call`).
+  // When this node first saw the current `record_`. While an unlisted node waits for the listed nodes to prove that
+  // they are alive (`roster::has_roll_call`), a failed call to the arbiter resets this time.
   std::optional<instant> unchanged_since_;
   std::map<roster_stamp, instant> removable_at_;
   std::map<roster_stamp, instant> out_of_reach_since_;

@@ -102,7 +102,7 @@ class arrivals::message final : public actor_kernel::undecoded_message {
         receiver.incarnation() == to_->address.incarnation ? to_->address : address_of(receiver);
     const actor_kernel::decoding_scope scope{to_->address.path, &address, &receiver, queued_at};
     const auto failure = to_->owner->run_codec([&] { return to_->decode(to_->owner->system_, address, content()); });
-    is_used_ = failure != delivery_failure::unhandled;  // `unhandled` is detected before the content is read
+    is_used_ = failure != delivery_failure::unhandled;  // an `unhandled` message was rejected unread, so it is unused
     if (!failure) return {};
     if (failure == delivery_failure::undecodable && scope.failure().empty()) {
       actor_kernel::decoding_scope::set_failure("its decoder has rejected the content");
@@ -121,7 +121,7 @@ class arrivals::message final : public actor_kernel::undecoded_message {
     actor_kernel::kernel_state& kernel = *to_->owner->kernel_;
     const dead_letter_reason reason = reason_of(failure);
     auto asks = to_->link->asks_of_peer(content(), request.get());
-    if (request && asks.empty()) {  // the peer has forwarded the request of another node
+    if (request && asks.empty()) {  // the request comes from a third node, so notify that node directly
       fail_request(kernel, *request, error_of(reason, receiver, to_->type.name, cause),
                    actor_kernel::request_fate::not_delivered);
     }
@@ -147,7 +147,7 @@ class arrivals::message final : public actor_kernel::undecoded_message {
   }
 
   const std::shared_ptr<const destination> to_;
-  std::string content_;  // a string, for its small-buffer optimisation
+  std::string content_;  // a `std::string`, so that short content needs no allocation
   const bool has_credit_;
   bool is_used_{false};
 };

@@ -19,7 +19,7 @@ namespace muster::cluster {
 /// made outside an actor, and a dead letter whose `reply_to` must be released.
 class arrivals final : public std::enable_shared_from_this<arrivals> {
  public:
-  /// `codecs` may be null. Fails if the system is shutting down.
+  /// Creates the object and its decoder actor. `codecs` may be null. Fails if the system is shutting down.
   [[nodiscard]] static result<std::shared_ptr<arrivals>> make(actor_system& system, std::shared_ptr<node_state> state,
                                                               std::shared_ptr<const inbound_codecs> codecs);
 
@@ -27,9 +27,10 @@ class arrivals final : public std::enable_shared_from_this<arrivals> {
   struct destination;
 
   /// Creates the `destination` for messages of the type `name` to the actor `to`. Returns null if messages of this type
-  /// are not decoded in their receiver's turn; use `decode_here` for those. A failure in that turn is reported to the
-  /// sender over `link`. If `link` is null, the node's actor gets a `node_input::undelivered` that names `old_peer`
-  /// instead.
+  /// must be decoded with `decode_here`, instead of in their receiver's turn.
+  ///
+  /// Delivery failures are reported to the sender over `link`. For a sender whose release has no links, pass a null
+  /// `link`, and name the sender in `old_peer`.
   [[nodiscard]] std::shared_ptr<const destination> destination_of(actor_address to, std::string_view name,
                                                                   std::shared_ptr<peer_link> link,
                                                                   actor_node old_peer = {}) const;
@@ -42,7 +43,7 @@ class arrivals final : public std::enable_shared_from_this<arrivals> {
   /// and for messages without a codec.
   [[nodiscard]] std::optional<delivery_failure> decode_here(const actor_address& to, std::string_view name,
                                                             byte_view content) const;
-  /// Delivers a message that has arrived without a link, using `offer` or `decode_here`.
+  /// Delivers a message that did not arrive over a link, for example from a node whose release has no links.
   [[nodiscard]] std::optional<delivery_failure> deliver(const actor_node& self, const delivery& incoming) const;
   /// Stops a user actor at the request of another node.
   void stop(const actor_address& target, stop_when when) const;

@@ -20,7 +20,8 @@ class dial_plan {
  public:
   struct endpoint {
     bool is_on_this_machine{false};
-    /// Since the member joined, a process that may be the member has accepted a connection here.
+    /// True if this endpoint has accepted a connection since the member joined, and the accepting process may have been
+    /// that member.
     bool has_accepted{false};
   };
   enum class failure : std::uint8_t {

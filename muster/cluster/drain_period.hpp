@@ -37,8 +37,8 @@ class drain_period {
   /// Stops waiting for this peer's confirmation. Returns whether the confirmation was still outstanding.
   bool stop_waiting_for(const actor_node& peer) { return unconfirmed_ && unconfirmed_->erase(peer) != 0; }
   void handle_sent(instant now) { restart_silence(now); }
-  /// Records an incoming request. This never sets `has_late_message`, because the sender of a late request learns that
-  /// it is safe to retry.
+  /// Records an incoming request, which restarts the quiet time. It does not count as a possibly lost message
+  /// (`has_late_message`), because a request that comes too late fails with an error that is safe to retry.
   void handle_request(instant now) { restart_silence(now); }
   void handle_received(instant now) {
     restart_silence(now);

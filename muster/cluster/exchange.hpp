@@ -28,7 +28,7 @@ class exchange {
   void handle(context& self, const node_input::local_ended& input);
   void handle(context& self, const node_input::recheck_path& input);
 
-  /// Carries out the effects in the fields from `ready::link_decisions` to `ready::lost_messages`.
+  /// Carries out the effects that concern links, deliveries, watches, stop requests and lost messages.
   void apply(context& self, const ready& effects);
 
  private:

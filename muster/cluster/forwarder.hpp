@@ -14,10 +14,10 @@ class forwarder {
   forwarder(const forwarder&) = delete;
   forwarder& operator=(const forwarder&) = delete;
 
-  /// Holds the guest's flow control mark until the earlier messages have been forwarded, and then destroys it.
-  /// Destroying a mark gives the guest new credit.
+  /// Holds a guest's request for more flow control credit (a *mark*) until the guest's earlier messages have been
+  /// forwarded. Then it destroys the mark, which grants the credit.
   virtual void queue_mark(std::unique_ptr<actor_kernel::envelope> mark) = 0;
-  /// Called when the destination node has given new credit for this endpoint's path.
+  /// Called when the destination node has granted flow control credit, so that this endpoint may forward more messages.
   virtual void handle_credit() = 0;
 
  protected:

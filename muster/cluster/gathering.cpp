@@ -9,16 +9,16 @@
 namespace muster::cluster {
 namespace {
 
-/// How long to wait for the other seeds after the first has answered. Also the interval between greetings to a late
-/// member.
+/// How long to wait for the other seeds after the first has answered. It is also the interval between greetings to a
+/// member whose registrations are still missing.
 constexpr duration round_interval = std::chrono::milliseconds{200};
 constexpr duration first_calls_time = std::chrono::milliseconds{500};
 constexpr int transfer_factor = 5;
-/// Limits how many late members are greeted in one round. If many members are late, the cause is usually overload and
-/// not message loss. Greeting them all would add to that load.
+/// Limits how many members with missing registrations are greeted again in one round. If there are many such members,
+/// the cause is usually overload and not message loss. Greeting them all would add to that load.
 constexpr std::size_t greetings_per_round_max = 8;
 
-/// Greets some of the members. Consecutive rounds choose different ones, until each has had its turn.
+/// Sends a gossip greeting to at most `greetings_per_round_max` members. Consecutive rounds rotate through all members.
 void greet_some(const auto& members, std::size_t round, gossip::replicator& registrations) {
   const std::size_t stride = (members.size() + greetings_per_round_max - 1) / greetings_per_round_max;
   std::size_t position = 0;

@@ -54,8 +54,8 @@ class gathering {
   [[nodiscard]] bool must_wait(const gossip::replicator& registrations, instant now) const;
 
   duration timeout_;
-  // How many more members can be tracked. Gossip does not greet each member of a large cluster, so once this reaches 0,
-  // the node simply waits for `timeout_`.
+  // How many more members this node can wait for individually. In a large cluster, not every member sends the version
+  // of its registrations. So once this reaches 0, the node simply waits for `timeout_`.
   std::size_t greetings_left_;
   stage stage_{stage::joining};
   instant first_calls_end_;
@@ -63,7 +63,8 @@ class gathering {
   instant joined_at_{};
   instant next_round_{instant_never};
   std::vector<std::string> seeds_;
-  // The awaited members, each with the version from its greeting once that has arrived.
+  // The members whose registrations this node waits for, each with the version to wait for, if the member has reported
+  // it.
   std::map<gossip::origin_id, std::optional<gossip::version>> members_;
 };
 

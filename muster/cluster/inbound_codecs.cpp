@@ -7,7 +7,8 @@
 namespace muster::cluster {
 
 std::string inbound_codecs::shape_of(std::string_view name) const {
-  // Report no shape for the library's own messages, because they have their own compatibility rules for upgrades.
+  // Report no shape (byte layout) for the library's own messages, because they have their own compatibility rules for
+  // upgrades.
   return shapes_ && !decoders_.contains(name) && !name.starts_with("muster.") ? shapes_(name) : std::string{};
 }
 

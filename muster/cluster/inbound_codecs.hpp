@@ -36,7 +36,7 @@ class inbound_codecs {
       return read_and_tell<A, Codec>(system, to, content);
     });
   }
-  /// Replaces any earlier decoder for this name.
+  /// Registers a decoder for a message name, and replaces any earlier decoder for that name.
   void add(std::string_view name, decoder handler) {
     decoders_.insert_or_assign(std::string{name}, std::move(handler));
   }
@@ -45,10 +45,10 @@ class inbound_codecs {
   /// returns an empty function for an unknown name.
   void set_fallback(std::function<decoder(std::string_view name)> callback) { fallback_ = std::move(callback); }
 
-  /// Sets the function that returns the shapes (shape.hpp) of the types that the fallback decodes. Several threads may
-  /// call it at once, and it must not block.
+  /// Sets the function that returns the shapes (byte layouts) of the message types that the fallback decodes. Several
+  /// threads may call it at once, and it must not block.
   void set_shapes(std::function<std::string(std::string_view name)> callback) { shapes_ = std::move(callback); }
-  /// Returns the shape of a message type, or an empty string if the shape is unknown.
+  /// Returns the shape (the byte layout) of a message type, or an empty string if the shape is unknown.
   [[nodiscard]] std::string shape_of(std::string_view name) const;
 
   /// Returns the decoder for a message name, or an empty function if the name is unknown.

@@ -34,12 +34,12 @@ void join_guard::handle_dialed(const std::string& address, const result<void>& o
     }
     const auto earlier = known.rejections.find(address);
     if (earlier != known.rejections.end()) {
-      // A success or a refused connection clears the rejection. A single reset or timeout does not, because the node
-      // could then form a second cluster, which cannot be undone.
+      // Forget the seed's TLS rejection after a success or a refused connection. Keep it after a single reset or
+      // timeout, because the node could otherwise form a second cluster, which cannot be undone.
       const bool is_certain = outcome || outcome.error().code == errc::unavailable;
       if (is_certain || std::exchange(earlier->second.has_failed_otherwise, true)) known.rejections.erase(earlier);
     }
-    // The handshake succeeded, so accept incoming connections again (see `must_appear_absent`). A seed that admits this
+    // The handshake succeeded, so accept incoming connections again. This is necessary because a seed that admits this
     // node opens its own connection to answer.
     if (outcome && known.rejections.empty()) known.has_met_rejection = false;
   });

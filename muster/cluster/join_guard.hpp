@@ -21,8 +21,8 @@ class join_guard {
   /// could join each other just before a third seed rejects them both. The wait is shorter than the first round of
   /// calls to the seeds.
   static constexpr duration first_handshakes_time = std::chrono::milliseconds{200};
-  /// A rejection expires unless it recurs within this time. For example, a seed's DNS name may no longer resolve to the
-  /// rejecting address.
+  /// How long a seed's TLS rejection is remembered, unless it recurs. Rejections must expire because, for example, the
+  /// seed's DNS name may no longer resolve to the rejecting address.
   static constexpr duration rejection_lifetime = std::chrono::seconds{30};
 
   /// Starts a new attempt to join, and forgets earlier rejections. `retry_interval` is the mean time between a starting
@@ -58,7 +58,7 @@ class join_guard {
     bool has_been_accepted{false};
     instant first_handshakes_end{};
     duration lifetime{rejection_lifetime};
-    std::map<std::string, rejection> rejections{};  ///< by address; empty unless the node is joining
+    std::map<std::string, rejection> rejections{};  ///< TLS rejections by address; kept only while joining
 
     /// A certificate that this node's own CAs reject is still usable once a peer has accepted it: two nodes can work
     /// together even if each trusts only the other's CA.

@@ -12,7 +12,7 @@ namespace muster::cluster {
 /// If it does not listen, it must assume that messages are lost.
 class late_senders {
  public:
-  /// Begins the quiet period. Returns false if it has already begun.
+  /// Starts listening for late messages, for the time `quiet`. Returns false if listening has already begun.
   [[nodiscard]] bool try_begin_listening(duration quiet, instant now) noexcept {
     if (pieces_count_from_ != instant_never) return false;
     pieces_count_from_ = now + quiet / 2;
@@ -20,9 +20,9 @@ class late_senders {
     return true;
   }
   void handle_message() noexcept { may_lose_messages_ = true; }
-  /// Records a piece of a large message. Pieces in the first half of the quiet period are ignored, because they may
-  /// belong to the answer to a last ask. Any other message is still detected: either `handle_message` follows, or its
-  /// pieces keep arriving.
+  /// Records that a piece of a large message has arrived. Pieces in the first half of the listening time are ignored,
+  /// because they may belong to the answer to one of this node's last asks. This misses no other message: that message
+  /// either completes (`handle_message`), or its pieces still arrive in the second half.
   void handle_piece(instant now) noexcept { may_lose_messages_ = may_lose_messages_ || now >= pieces_count_from_; }
 
   [[nodiscard]] bool may_lose_messages() const noexcept { return may_lose_messages_; }

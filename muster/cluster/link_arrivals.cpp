@@ -16,8 +16,8 @@
 namespace muster::cluster {
 namespace {
 
-/// A flow control mark, queued behind a sender's messages. When it leaves the mailbox, for any reason, the sender gets
-/// credit.
+/// A sender's request for more flow control credit (a *mark*), queued behind that sender's messages. When it leaves the
+/// mailbox, for any reason, the sender gets the credit.
 class mark_signal final : public actor_kernel::envelope {
  public:
   mark_signal(std::shared_ptr<peer_link> link, std::string_view path, links::progress mark)
@@ -37,8 +37,8 @@ class mark_signal final : public actor_kernel::envelope {
 };
 
 bool is_for_node(std::string_view name) {
-  // `unanswered_name` goes through the node's actor too. That way the asker learns why its request was rejected before
-  // it learns that the request's `reply_to` was dropped.
+  // The notice that a request stays unanswered takes the same route as the report of its rejection, through the node's
+  // actor. That keeps them in order, so the asker learns the reason for the rejection first.
   return name == link_notice::control || name == link_notice::undelivered || name == path_question::message_name ||
          name == actor_kernel::unanswered_name || name == link_notice::guest;
 }
@@ -103,8 +103,8 @@ class batch_delivery {
     const auto failure =
         is_too_late(item) ? delivery_failure::stopped : incoming_.offer(heading.receiver.get(), message);
     if (!failure) return std::nullopt;
-    // If the peer has forwarded this request for a third node, it forwards the rejection too. Do not release the
-    // `reply_to` here, because that news would reach the asker before the rejection.
+    // If the peer has forwarded this request for a third node, it will forward the rejection too. So mark the request
+    // as passed on. Otherwise dropping its `reply_to` would fail the ask before the reason for the rejection arrives.
     if (message->request && message->request->origin.get() != &link_->settings().peer) message->handle_passed_on();
     refused_.push_back(std::move(message));
     return failure;
@@ -179,8 +179,8 @@ class batch_delivery {
     if (auto* const proxy = link_->leads_to_guest() && !owner ? dynamic_cast<forwarder*>(receiver.get()) : nullptr) {
       return proxy->queue_mark(std::make_unique<mark_signal>(link_, to.path, mark));
     }
-    // Messages for a singleton or an entity may be buffered outside a mailbox. While that buffer is full, drop the mark
-    // without giving credit. The sender will repeat the mark.
+    // Messages for a singleton or an entity may be buffered outside a mailbox. While that buffer is full, ignore the
+    // sender's request for flow control credit. The sender will repeat the request.
     if (receiver && !owner && !receiver->has_room()) return;
     auto signal = std::make_unique<mark_signal>(link_, to.path, mark);
     if (owner) static_cast<actor_kernel::cell&>(*owner).signal(std::move(signal));
@@ -189,8 +189,8 @@ class batch_delivery {
   const arrivals& incoming_;
   const std::shared_ptr<peer_link>& link_;
   instant arrival_{instant_never};
-  /// The rejected messages. Destroying one releases its `reply_to`, so they are kept until the link has recorded the
-  /// rejection.
+  /// Keeps the rejected messages alive until the link has recorded their rejection. Destroying a message earlier would
+  /// release its `reply_to` too soon.
   std::vector<std::unique_ptr<actor_kernel::undecoded_message>> refused_;
 };
 

@@ -41,9 +41,10 @@ lost_message to_lost_message(const peer_link& lossy, const links::message& item,
           decode_record(item.record, /*sender=*/nullptr, link.self, /*now=*/{}).request};
 }
 
-/// Adds the cause to a message that the receiver has refused as `links::unreadable`, before any codec ran.
+/// Sets `lost.cause` for a message that the receiving node has rejected without decoding it (`links::unreadable`).
 void explain_unreadable(lost_message& lost, const links::refusal& refused, std::size_t size_bytes) {
-  // A receiver refuses a whole batch if it is too large, and a single message if the shapes of its type differ.
+  // Infer the cause from the number of rejected messages. A receiver rejects a whole batch if it is too large, and a
+  // single message if the two nodes define its type differently.
   if (refused.count == links::batch_messages_max && size_bytes > frame_bytes_least) {
     lost.reason = dead_letter_reason::unsendable;
     lost.cause =

@@ -23,7 +23,8 @@ namespace muster::cluster {
 /// timers, and reports lost messages. Internal to this folder.
 class link_keeper {
  public:
-  /// The owner of the links: a member's core, a gateway or a guest.
+  /// The settings and callbacks that the owner of the links supplies. The owner is a member's `node_core`, a gateway or
+  /// a guest.
   struct owner {
     const options& settings;
     const actor_node& self;
@@ -41,7 +42,8 @@ class link_keeper {
   /// Updates `node_state::links` to match the members. Messages to members that are unreachable or gone are reported as
   /// lost.
   void handle_members(const member_snapshot& snapshot);
-  /// Carries out `link_decisions` and `link_controls`.
+  /// Opens the links to peers that turned out to support links, switches the other peers to `old_route`, and sends the
+  /// pending messages of the watch protocol.
   void handle_effects(const ready& effects);
   void handle_connection_lost(std::string_view address);
   /// Closes a link that is no longer in `node_state::links`.
@@ -58,7 +60,7 @@ class link_keeper {
   void tick();
   [[nodiscard]] instant next_deadline() const noexcept { return next_tick_; }
 
-  /// Sends a message of the node itself, which may be lost without a report.
+  /// Sends one of the node's own protocol messages. If the message is lost, that may go unreported.
   void tell(const actor_address& to, std::string_view name, bytes content);
   /// Calls `on_done` when all actor messages have been acknowledged or given up, or after `options::drain_timeout`. The
   /// timeout is extended while the links make progress.

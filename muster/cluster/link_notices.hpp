@@ -24,8 +24,8 @@ inline constexpr std::string_view offer_path = "/system/cluster/link";
 inline constexpr std::string_view control = "muster.link.control";
 /// Stops the actor to which it is addressed. The content is a `stop_when`.
 inline constexpr std::string_view stop = "muster.link.stop";
-/// Flow control messages, whose content is a `links::progress`. A credit carries the same path as the mark that it
-/// answers. That path names an actor on the node that sends the credit.
+/// Flow control messages: a sender requests credit with a `mark`, and the receiving node grants it with a `credit`.
+/// Both carry the path of the receiving actor, and their content is a `links::progress`.
 inline constexpr std::string_view mark = "muster.link.mark";
 inline constexpr std::string_view credit = "muster.link.credit";
 /// Reports a message that could not be delivered. The content is a `late_failure`, and the notice has the same path and
@@ -35,7 +35,7 @@ inline constexpr std::string_view undelivered = "muster.link.undelivered";
 /// A guest's request to its gateway, or the answer (guests/wire.hpp).
 inline constexpr std::string_view guest = "muster.link.guest";
 /// Announces a message type before the first message of that type. The content is two strings: the type's name and its
-/// shape (shape.hpp).
+/// byte layout (shape.hpp).
 inline constexpr std::string_view shape = "muster.link.shape";
 inline constexpr std::string_view shape_path = "/system/cluster/shapes";
 

@@ -11,7 +11,7 @@ result<std::string> listed_seeds::start(std::shared_ptr<transport_receiver> rece
   state_.with([&](state& now) {
     now.own_address = *address;
     now.receiver = std::move(receiver);
-    now.last_target = *address;  // so that each node starts at a different place in the list
+    now.last_target = *address;  // start the rotation at this node's address, so that nodes pick different targets
   });
   return address;
 }
@@ -48,7 +48,7 @@ send_outcome listed_seeds::send_to_listed(channel channel, const shared_frame& f
 
 listed_seeds::round listed_seeds::plan_round(state& now, std::set<std::string> strangers) {
   for (const auto& [address, names] : now.members) {
-    now.called.erase(address);  // the node closes these connections itself
+    now.called.erase(address);  // stop tracking members, because the node itself closes the connections to them
     for (const auto& name : names) strangers.erase(name);
   }
   round out;

@@ -24,7 +24,8 @@ class listed_seeds final : public transport {
  public:
   static constexpr std::size_t targets_max = 4;
 
-  /// Supplies the list. Its functions run in the node's actor, and must not block.
+  /// Supplies the list of addresses that the seed stands for. Its functions run in the node's actor, and must not
+  /// block.
   struct source {
     std::string seed;  ///< the entry of `options::seeds` that stands for the list
     /// Returns the current list. If this node is listed, it appears as `own_address`.
@@ -57,8 +58,9 @@ class listed_seeds final : public transport {
  private:
   struct state {
     std::string own_address;
-    std::shared_ptr<transport_receiver> receiver;             ///< null unless the transport runs
-    std::map<std::string, std::vector<std::string>> members;  ///< each member's address and its `names_of`
+    std::shared_ptr<transport_receiver> receiver;  ///< null unless the transport runs
+    /// For each member's address, the addresses under which that member may be listed.
+    std::map<std::string, std::vector<std::string>> members;
     std::set<std::string> called;  ///< the addresses to which the inner transport may have connections
     std::string last_target;
   };

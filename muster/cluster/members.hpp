@@ -53,9 +53,8 @@ struct member_snapshot {
   std::vector<member> members;
   bool will_rejoin{false};  ///< the node was forced to leave, and will rejoin automatically (`options::rejoin`)
   view_state view{view_state::complete};
-  // The next two fields are set only on a guest.
-  std::string gateway{};  ///< the name of the member through which the guest is connected
-  /// Why the guest has no gateway; set while all seeds reject the guest or do not answer.
+  std::string gateway{};  ///< on a guest, the name of the member through which it is connected
+  /// On a guest, why it has no gateway. Set while all seeds reject the guest or do not answer.
   std::string why_no_gateway{};
 
   [[nodiscard]] const member* find(const actor_node& node) const noexcept;

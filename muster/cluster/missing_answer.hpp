@@ -14,7 +14,7 @@ namespace muster::cluster {
   using actor_kernel::unanswered_reason;
   const unanswered_reason reason{reader.u8()};
   if (reason == unanswered_reason::refused) {
-    // A later release may send an error code that this one does not know.
+    // Read the error code as a plain number, because a later release may send a code that this release does not know.
     const int code = reader.u8();
     return {code <= static_cast<int>(errc::unsupported) ? static_cast<errc>(code) : errc::outcome_unknown,
             std::string{reader.string()}, /*has_reached_no_handler=*/!reader.at_end() && reader.u8() == 1};

@@ -70,16 +70,16 @@ void node::add_tenant(actor_ref<tenant_news> tenant, std::function<tenant_figure
 }
 
 std::string_view node::why_not_ready() const {
-  // Check these flags first, because the phase becomes `leaving` only after singletons and entities have been handed
-  // off.
+  // Check for a requested leave or shutdown before checking the phase, because the phase becomes `leaving` only after
+  // singletons and entities have been handed off.
   const auto current = state();
   if (current->is_shutting_down || current->was_asked_to_leave) return "it is leaving";
   const auto snapshot = members();
   if (snapshot->phase == phase::joining) return "it has not joined its cluster yet";
   if (snapshot->phase != phase::joined) return "it was forced to leave its cluster";
   if (!snapshot->serves) return "it cannot reach a majority of the members";
-  // A guest that has lost contact with the cluster stays ready. All other guests have probably lost contact too, and
-  // would become unready together.
+  // A guest that has lost contact with the cluster stays ready. Otherwise an outage of the cluster would make all
+  // guests unready together.
   if (snapshot->view == view_state::gathering && !is_guest()) return readiness::phrase_of(readiness::need::listings);
   return current->readiness->obstacle();
 }
@@ -162,8 +162,8 @@ result<void> node::set_gossip_interval(any_duration wanted) const {
                 "interval in only one place",
                 ms(interval), self().name, ms(configured));
   }
-  // Membership rejects a removed member for `removed_horizon`, and may then accept it again. Gossip rejects it for at
-  // least ten intervals. With too long an interval, gossip would still reject a member that membership has accepted.
+  // Limit the interval, because gossip rejects a removed member for at least ten intervals. That time must not exceed
+  // `removed_horizon`, after which the membership protocol may accept the member again.
   if (interval > state()->gossip_interval_max) {
     return fail(errc::invalid_argument,
                 "cluster.receptionist.gossip-interval is {}; it must be from 1ms to {} (a twelfth of "
@@ -273,7 +273,8 @@ result<std::shared_ptr<node>> start_node(actor_system& system, options options, 
     return fail(std::move(spawned).error());
   }
   state->actor.with([&](auto& ref) { ref = *spawned; });
-  // Make the actor check its readiness, and handle the urgent inputs that arrived before it existed.
+  // Wake the actor, so that it checks its readiness and handles the membership frames and connection events that
+  // arrived before it existed.
   (void)state->tell(node_input::wake_up{});
   system.set_route(std::make_shared<route>(state));
   std::shared_ptr<node> handle = ended_node ? ended_node->handle.lock() : nullptr;

@@ -69,8 +69,8 @@ class node {
   [[nodiscard]] cluster::readiness& readiness() const;
   /// Internal: subscribes a guest to the registrations under this key.
   void follow(const gossip::shared_text& key) const;
-  /// Internal: the keys that begin with `prefix`, unsorted. The future fails with `broken_promise` if the node ends
-  /// first.
+  /// Internal: returns the receptionist keys that begin with `prefix`, unsorted. The future fails with `broken_promise`
+  /// if the node ends first.
   [[nodiscard]] std::future<std::vector<key_count>> keys(std::string prefix) const;
   /// This node's metrics in Prometheus' text format (docs/reference/actor-metrics.md). The call does not wait for any
   /// actor.
@@ -86,7 +86,8 @@ class node {
   /// not block. The future holds any exception from the function (which is also logged), or a `refused` exception if
   /// the node has ended. You may ignore the future; never wait for it inside an actor.
   std::future<void> post(std::function<void(registrations&)> callback) const;
-  /// Like `post`, but gives read access to the `node_core`. A guest has no core, so on a guest the future fails.
+  /// Runs a function inside the node's actor, with read access to the `node_core`. On a guest, which has no core, the
+  /// future fails.
   std::future<void> inspect(std::function<void(const node_core&)> callback) const;
   /// The gossip options, which include the limits on registrations.
   [[nodiscard]] const gossip::options& bounds() const noexcept;
@@ -99,7 +100,8 @@ class node {
 
  private:
   friend class registrar;
-  /// Like `post`, but `callback` may run on the caller's thread, and must not call user code.
+  /// Runs a function that changes registrations inside the node's actor. Unlike with `post`, `callback` may run on the
+  /// caller's thread, so it must not call user code.
   void change(std::function<void(registrations&)> callback) const;
 
   friend result<std::shared_ptr<node>> start_node(actor_system& system, options options, attachment dependencies,
@@ -107,8 +109,8 @@ class node {
   [[nodiscard]] std::shared_ptr<node_state> state() const;
   void set_state(std::shared_ptr<node_state> state);
 
-  /// Each join adds a state, and the last is the current one. Earlier ones are kept because callers may hold
-  /// references into them.
+  /// One `node_state` for each time that the actor system has joined; the last is the current one. Earlier states are
+  /// kept because callers may hold references into them.
   actor_kernel::guarded<std::vector<std::shared_ptr<node_state>>> states_;
   mutable actor_kernel::guarded<std::vector<std::function<tenant_figures()>>> figure_sources_;
 };
@@ -120,7 +122,7 @@ struct attachment {
   /// The current wall-clock time and a random seed. The node makes its incarnation numbers from them.
   std::uint64_t wall_clock_ms{0};
   std::uint64_t seed{0};
-  /// Makes a transport like `over`. Required for `options::rejoin`.
+  /// Creates a new transport for each rejoin. Required for `options::rejoin`.
   std::function<result<std::shared_ptr<transport>>()> make_transport{};
   /// Access to the arbiter, whose record decides which nodes run singletons and entities. May be null.
   std::shared_ptr<muster::arbiter::port> arbiter{};

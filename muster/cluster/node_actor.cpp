@@ -22,8 +22,9 @@ namespace {
 
 /// After this many bytes of input, the node polls its core even if more inputs are queued. This keeps each poll short.
 constexpr std::size_t unpolled_bytes_max = std::size_t{64} * 1024;
-constexpr std::size_t bytes_per_change = 64;    // the size counted for each change of a local registration
-constexpr std::size_t bytes_per_message = 512;  // the size counted for each message, besides its content
+constexpr std::size_t bytes_per_change = 64;  // how much a registration change counts towards `unpolled_bytes_max`
+// How much a message counts towards `unpolled_bytes_max`, besides its content.
+constexpr std::size_t bytes_per_message = 512;
 
 }  // namespace
 
@@ -75,7 +76,8 @@ bool node_actor::call_user_code(context& self, std::string_view activity, Functi
 
 void node_actor::on_start(context& self) {
   exchange_.links().start(self.self());
-  // Do not form a cluster yet. `receive` consults the guard when the first message arrives.
+  // With TLS, forbid forming a new cluster until `receive` has asked the `join_guard` whether a seed has rejected this
+  // node's certificate.
   if (join_guard_ != nullptr) core_->set_may_form_cluster(false);
   poll_core(self);
 }
@@ -95,8 +97,8 @@ void node_actor::receive(context& self, node_message message) {
   if (!self.is_running_inline()) handle_urgent(self);
   std::visit([&](auto& item) { handle(self, item); }, message);
   if (unpolled_bytes_ >= unpolled_bytes_max) poll_core(self);
-  // Have `on_drained` poll the core. A `wake_up` does not need that, because `handle_urgent` has polled if necessary.
-  // Most `flush_link` messages do not touch the core.
+  // Poll the core once the mailbox is empty. Skip this for `wake_up`, after which `handle_urgent` has already polled if
+  // necessary, and for `flush_link`, which rarely touches the core.
   if (!std::holds_alternative<node_input::wake_up>(message) &&
       !std::holds_alternative<node_input::flush_link>(message)) {
     self.call_when_drained();
@@ -206,7 +208,7 @@ void node_actor::handle(context& self, node_input::about_guests& input) {
 void node_actor::handle(context& self, node_input::finish_sending& input) {
   const duration quiet = core_->settings().drain_quiet;
   if (state_->is_shutting_down && quiet < system_.kernel()->stop_times().settled_by - self.now()) {
-    exchange_.links().tick();  // first report to the core the messages that arrived before the actors stopped
+    exchange_.links().tick();  // report earlier messages to the core now, so that they do not count as late
     if (core_->try_listen_for_late_senders(self.now())) return void(self.after(quiet, std::move(input)));
   }
   exchange_.links().finish_sending(
@@ -259,7 +261,7 @@ void node_actor::handle(context&, node_input::change_registrations& input) {
 }
 
 void node_actor::handle(context& self, node_input::inspect& input) {
-  exchange_.links().tick();  // so that the counters are current
+  exchange_.links().tick();  // update the core's traffic counters before the callback reads them
   poll_core(self);
   (void)call_user_code(self, "an inspecting function", [&] { input.callback(*core_); });
 }
@@ -304,7 +306,8 @@ void node_actor::handle(context& self, node_input::drain& input) {
   } else {
     handle(self, node_input::handed_over{});
   }
-  // Notify the gateway last, because the tenants must learn of the leave before the guests react to it.
+  // Notify the gateway last, because the tenants (the actors that run singletons and entities) must learn of the leave
+  // before the guests react to it.
   state_->gateway->handle_leaving();
 }
 
@@ -393,7 +396,7 @@ void node_actor::apply_effects(context& self, ready effects) {
     } else if (event.kind == member_event_kind::left || event.kind == member_event_kind::removed) {
       state_->transport->expect(event.address, {});
     }
-    // Use a fresh connection if the member returns.
+    // Disconnect from an unreachable member, so that a fresh connection is used if it returns.
     if (event.kind == member_event_kind::unreachable) state_->transport->disconnect(event.address);
   }
   for (const member_link& link : effects.broken_links) {
@@ -490,8 +493,8 @@ void node_actor::add_observer(context& self, const std::shared_ptr<registration_
   for (const actor_node& node : core_->reported_unreachable()) {
     snapshot.nodes.push_back({node, registration_news::reach::unreachable});
   }
-  // `serves` is false while a node with `keep_majority` cannot be sure of a majority. A new observer assumes true. An
-  // inherited observer may have heard false from the previous node, so it always gets the current value.
+  // Report `serves` (whether this node is sure of a majority) only if the observer may assume a wrong value. A new
+  // observer assumes true, but an observer from before a rejoin may last have heard false.
   if (is_inherited || !core_->serves()) snapshot.serves = core_->serves();
   snapshot.view = core_->view();
   observers_.push_back(observer);

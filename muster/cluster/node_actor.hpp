@@ -114,7 +114,7 @@ class node_actor final : public actor<node_message>, private registrations {
   /// While the node is joining, tells the core whether it may form a cluster. If it may not, logs each new reason.
   void consult_join_guard(context& self);
 
-  // The interface `registrations`.
+  // The implementation of the `registrations` interface.
   [[nodiscard]] actor_node self() const override { return core_->self(); }
   [[nodiscard]] result<bool> add(const gossip::shared_text& key, const gossip::entry& entry) override;
   bool remove(const gossip::shared_text& key, const gossip::entry& entry) override;
@@ -141,16 +141,18 @@ class node_actor final : public actor<node_message>, private registrations {
   std::string logged_join_obstacle_;
 
   std::vector<std::shared_ptr<registration_observer>> observers_;
-  std::vector<std::shared_ptr<registration_observer>> new_observers_;  // `poll_core` moves them to `observers_`
-  node_listeners inherited_;                                           // from the previous node; see `adopt_listeners`
+  std::vector<std::shared_ptr<registration_observer>> new_observers_;  // observers that the next `poll_core` will add
+  node_listeners inherited_;  // the listeners from before a rejoin, until `adopt_listeners` takes them over
   std::vector<actor_ref<member_news>> subscribers_;
   std::vector<std::function<void()>> drain_callbacks_;
   std::vector<std::function<void()>> leave_callbacks_;
   std::shared_ptr<const member_snapshot> members_;
-  // Keeps outgoing messages counted against their send queues until the next poll sends them.
+  // The space that outgoing messages have reserved in their send queues. It is released when the next `poll_core` sends
+  // the messages.
   std::vector<counted_bytes> unsent_;
   std::size_t unpolled_bytes_{0};
-  /// The functions from `node::post` and `node::change` that wait until `is_withdrawing_` is false, in order.
+  /// Callbacks from `node::post` and `node::change`, in order, deferred until this node has finished withdrawing its
+  /// registrations.
   std::deque<std::function<void(registrations&)>> deferred_callbacks_;
   bool is_withdrawing_{false};  // `withdraw_own` has more registrations to remove
   bool awaits_release_{false};  // the drain period is over, but the arbiter may still list this node

@@ -43,8 +43,8 @@ result<void> node_core::start(instant now) {
       !started) {
     return started;
   }
-  // Membership refuses a removed incarnation for `removed_horizon`, and may then accept it again. Gossip refuses it for
-  // `forgotten_horizon`. Shorten that time, so that gossip does not refuse a node that is a member again.
+  // Shorten `forgotten_horizon`, the time for which gossip rejects a removed node. Otherwise gossip could still reject
+  // a node that the membership protocol has accepted again after `removed_horizon`.
   if (options_.gossip.forgotten_horizon > options_.membership.removed_horizon) {
     options_.gossip.forgotten_horizon =
         std::max(options_.membership.removed_horizon - 2 * options_.gossip.gossip_interval,
@@ -58,7 +58,8 @@ result<void> node_core::start(instant now) {
   if (!replicator) return fail(std::move(replicator).error());
   gossip_ = *std::move(replicator);
   out_.new_identity = self_;
-  // A node without seeds starts a new cluster, so its listings may be complete before its first turn.
+  // A node without seeds starts a new cluster, and has no registrations to wait for. So check right away whether its
+  // listings are complete.
   if (options_.seeds.empty() && options_.membership.may_form_cluster) {
     gathering_.handle_joined(now);
     poll_gathering(now);
@@ -158,8 +159,8 @@ void node_core::handle_gossip(const frame_view& frame, instant now) {
   const auto* const greeting = std::get_if<gossip::greeting>(&*decoded);
   if (greeting == nullptr) return;
   gathering_.handle_greeting(sender->origin, greeting->own.version);
-  // While this node drains, it greets its peers (`ask_peers_to_confirm_withdrawals`) after the withdrawals of its
-  // registrations. So the reply (a greeting without `wants_reply`) shows that the withdrawals have arrived.
+  // Treat a reply to a greeting as the peer's confirmation that it has seen this leaving node withdraw its
+  // registrations. This holds because the node sent its greeting after the withdrawals.
   if (drain_ && !greeting->wants_reply) drain_->handle_confirmed(sender->node, now);
 }
 
@@ -246,7 +247,8 @@ void node_core::handle_leave(instant now) {
 
 void node_core::handle_abort(std::string reason, instant now) {
   if (phase_ == phase::ended) return;
-  // If no peer is reachable, `poll_membership` ends the node and reads `end_reason_`. So set the reason first.
+  // Set the reason first, because `poll_membership` ends the node and reads `end_reason_` at once if no peer is
+  // reachable.
   end_reason_ = std::move(reason);
   handle_leave(now);
   poll_membership(now);

@@ -71,7 +71,7 @@ class node_core {
   void handle_connection_lost(std::string_view address, instant now);
   void handle_connection_refused(std::string_view address, instant now);
   void handle_connection_accepted(std::string_view address, instant now);
-  /// See `membership::participant::set_may_form_cluster`.
+  /// Sets whether this node may start a new cluster. If it may not, it keeps contacting its seeds until one answers.
   void set_may_form_cluster(bool is_allowed);
   /// Handles an outgoing frame that was never sent. If it carries an actor's message, that message becomes a dead
   /// letter.
@@ -117,7 +117,7 @@ class node_core {
   /// Removes up to `count_max` registrations, oldest first. Returns how many remain.
   std::size_t remove_oldest(std::size_t count_max) { return gossip_->remove_oldest(count_max); }
   [[nodiscard]] const gossip::replicator& registrations() const noexcept { return *gossip_; }
-  /// The keys that begin with `prefix`, unsorted.
+  /// Returns the receptionist keys that begin with `prefix`, unsorted.
   [[nodiscard]] std::vector<key_count> keys(std::string_view prefix) const;
   /// The effective options, which may differ from the requested ones.
   [[nodiscard]] const gossip::options& gossip_options() const noexcept { return options_.gossip; }
@@ -126,8 +126,8 @@ class node_core {
 
   // --- from this node's actors ---
 
-  /// The driver passes inputs that do not depend on membership directly to this object. `poll_ready` returns their
-  /// effects.
+  /// The component that handles remote messages and watches. Pass it directly any inputs that do not depend on
+  /// membership; `poll_ready` returns their effects.
   [[nodiscard]] remote_actors& actors() noexcept { return actors_; }
   void handle_watch(const death_watch& watcher, instant now);
   /// Reports a dead letter after the transport has refused a frame from `ready::frames` that carried a message for
@@ -164,7 +164,8 @@ class node_core {
     return options_.membership.keep_majority ? options_.seeds.size() : 0;
   }
   [[nodiscard]] duration majority_delay() const noexcept { return options_.membership.majority_delay; }
-  /// The time at which this node stops serving if it gets no more input. Returns `now` if it is not serving.
+  /// The time until which this node is sure of a majority, even without further input. Returns `now` if it has no
+  /// majority.
   [[nodiscard]] instant serves_until(instant now) const { return serves_ ? participant_->serves_until(now) : now; }
   /// The time until which this node has a quorum: more than `seed_count() / 2` votes, including its own. A member votes
   /// for this node by answering its ping, unless the answer says that this node is unreachable. Each vote expires.
@@ -184,12 +185,13 @@ class node_core {
                                                instant now);
 
   // Input.
-  /// Checks a handshake for conflicts between derived names and old releases (see old_members.cpp). Returns false if
-  /// the message must not be passed on to the membership protocol.
+  /// Keeps a node whose name is derived from its certificate from joining a cluster with a member before 0.6.0.
+  /// Returns false if the handshake in `payload` must not be passed on to the membership protocol.
   [[nodiscard]] bool screen_handshake(byte_view payload, instant now);
   void handle_gossip(const frame_view& frame, instant now);
   void handle_actors(const frame_view& frame, instant now);
-  /// The member that sent the frame, or null. If the sender may still become a member, the frame is held until then.
+  /// Returns the member that sent the frame, or null for a non-member. If the sender may be about to become a member,
+  /// the frame is buffered in `early_frames_`.
   [[nodiscard]] const known_node* sender_of(const frame_view& frame, instant now);
   /// Logs a warning about rejected input from a peer. Each kind of offence is logged only once per peer.
   void log_offence(std::string_view offence, std::string_view offender, std::string_view reason);
@@ -220,7 +222,7 @@ class node_core {
   void set_reachable(const known_node& peer, bool is_reachable, instant now);
   void set_link(const membership::link_change& change);
   void set_serves(bool serves);
-  /// Adds the member to `silenced_`, and reports it as unreachable.
+  /// Records that other nodes may take over this member's work (`silenced_`), and reports the member as unreachable.
   void mark_silenced(const actor_node& node);
   /// Updates `reported_unreachable_` for this member, and reports a change in `ready::news`.
   void report_reachability(const actor_node& node);
@@ -260,8 +262,8 @@ class node_core {
   gathering gathering_{options_, address_, start_time_};
   peer_table peers_;
   bool serves_{true};
-  /// The unreachable members whose work may be taken over. With `keep_majority`, the membership protocol reports a
-  /// member for this set only once that member must have stopped serving.
+  /// The unreachable members whose work may be taken over. With `keep_majority`, a member is added only when it has
+  /// certainly stopped that work.
   std::set<actor_node> silenced_;
   std::set<actor_node> reported_unreachable_;
   std::set<actor_node> broken_links_;
@@ -270,8 +272,8 @@ class node_core {
   instant next_slice_at_{instant_never};
   bool has_lost_name_{false};
   early_frames early_frames_;  ///< frames whose sender is not a member yet
-  /// The connections on which `send_to_member` has already introduced this node, if necessary, during the current
-  /// `poll_ready`.
+  /// The connections that `send_to_member` has used during the current `poll_ready`. This keeps it from introducing
+  /// this node twice on one connection.
   std::set<std::pair<const known_node*, channel>> introduced_;
   bool members_changed_{true};
   std::set<std::string, std::less<>> logged_offences_;

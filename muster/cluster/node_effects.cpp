@@ -303,7 +303,7 @@ void node_core::handle_member_event(const membership::event& event, instant now)
 void node_core::handle_member_up(const membership::member_ptr& member, instant now) {
   const known_node* peer = peers_.find(member->name);
   if (peer != nullptr && peer->node.incarnation.value() > member->incarnation.value()) {
-    return;  // this node already knows a later incarnation of the member, from before its own rejoin
+    return;  // ignore the event, because this node already knows a later incarnation of the member
   }
   if (peer != nullptr && peer->node.incarnation.value() != member->incarnation.value()) {
     remove_peer(member->name, member_event_kind::removed, now);
@@ -459,8 +459,8 @@ void node_core::expire_stale_peers(instant now) {
       gossip_->drop_member(peer->origin);
       report_departures();
       actors_.handle_node_dropped(peer->node);
-      // Incarnations come from the wall clock. If the member restarted after its clock was set back, it is alive under
-      // a lower incarnation, which `handle_member_up` has ignored so far.
+      // Add the member again if it is alive under a lower incarnation, which `handle_member_up` has ignored so far.
+      // That happens if it restarted after its clock was set back, because incarnations come from the wall clock.
       add_if_member(name, now);
     }
   }
@@ -495,21 +495,22 @@ void node_core::rejoin(std::uint64_t refused_incarnation, std::vector<std::strin
   ++counters_.rejoins;
   broken_links_.clear();
   members_changed_ = true;
-  set_serves(/*serves=*/true);  // a new `participant_` starts as serving, and reports only changes
+  // Match the restarted membership protocol, which assumes a majority and reports only changes.
+  set_serves(/*serves=*/true);
   gathering_ = {options_, address_, now};
   out_.news.view = view();
   actors_.flush_inboxes(now);
   // The outgoing actor messages have sequence numbers of the old incarnation. Send them before `self_` changes, so that
   // their frames name the old incarnation too.
   poll_actors(now);
-  out_.link_controls.clear();  // the links end with the old incarnation
+  out_.link_controls.clear();  // drop the unsent watch messages, because the old incarnation's links are closing
   self_.incarnation = node_incarnation{next.value()};
   out_.new_identity = self_;
   out_.news.new_identity = self_;
   actors_.handle_new_incarnation(self_);
-  // The peers are probably still members. Keep them for a while, so that the restarted membership protocol can find
-  // them again. A peer that it does not find is added to `silenced_` without a vote of the other members. With
-  // `keep_majority`, the votes of this node's old incarnation must expire first, because that peer may still count them
+  // Keep the known peers for a while, so that the restarted membership protocol can find them again. If it does not
+  // find a peer in time, this node may take over that peer's work without consulting the other members. So with
+  // `keep_majority`, wait at least `majority_delay`: until then, the peer may still count this node's old incarnation
   // towards its majority.
   const duration reunion_timeout = std::max(
       options_.reunion_timeout, options_.membership.keep_majority ? options_.membership.majority_delay : duration{});

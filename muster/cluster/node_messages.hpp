@@ -57,7 +57,7 @@ struct frame_received {
   std::string authenticated_name;
   counted_bytes queued_bytes;
 };
-/// Like `frame_received`, for a small gossip frame.
+/// A small incoming gossip frame. Unlike `frame_received`, it may be handled directly on the transport's thread.
 struct gossip_received {
   static constexpr bool skips_dead_letter = true;
   static constexpr bool may_run_inline = true;
@@ -90,7 +90,8 @@ using urgent = std::variant<membership_received, connection_accepted, connection
 struct wake_up {
   static constexpr bool skips_dead_letter = true;
 };
-/// A message from another node has entered its receiver's mailbox as bytes, and could not be delivered from there.
+/// Reports that a message from another node could not be delivered, although it had already entered its receiver's
+/// mailbox.
 struct undelivered {
   static constexpr bool skips_dead_letter = true;
   actor_node from;
@@ -133,7 +134,7 @@ struct remote_tell {
 struct remote_watch {
   static constexpr bool skips_dead_letter = true;
   death_watch watcher;
-  bool is_wanted{true};  ///< false: unwatch
+  bool is_wanted{true};  ///< true to start the watch, false to cancel it
 };
 struct remote_stop {
   static constexpr bool skips_dead_letter = true;
@@ -155,7 +156,8 @@ struct run_callback {
   static constexpr bool skips_dead_letter = true;
   std::function<void(registrations&)> callback;
 };
-/// Like `run_callback`, but calls no user code.
+/// Runs a library function that changes registrations. The function calls no user code, so it may run on the sender's
+/// thread.
 struct change_registrations {
   static constexpr bool skips_dead_letter = true;
   static constexpr bool may_run_inline = true;
@@ -172,14 +174,14 @@ struct inspect {
 struct subscription {
   static constexpr bool skips_dead_letter = true;
   actor_ref<member_news> subscriber;
-  bool is_wanted{true};  ///< false: unsubscribe
+  bool is_wanted{true};  ///< true to subscribe, false to unsubscribe
 };
 /// Adds a *tenant*, which is an actor that runs singletons or entities.
 struct add_tenant {
   static constexpr bool skips_dead_letter = true;
   actor_ref<tenant_news> tenant;
 };
-/// A tenant requests a lease from the node. See `tenant_news::request_lease`.
+/// A tenant (an actor that runs singletons or entities) requests the node's lease, which permits it to run them.
 struct lease_requested {
   static constexpr bool skips_dead_letter = true;
   std::string tenant_path;
@@ -188,7 +190,7 @@ struct arbiter_answered {
   static constexpr bool skips_dead_letter = true;
   result<arbiter::record> answer;
 };
-/// The node wants to leave, and its tenants have handed their work over to other nodes. See `drain`.
+/// Reports that this leaving node has handed off its singletons and entities to other nodes.
 struct handed_over {
   static constexpr bool skips_dead_letter = true;
 };
@@ -196,8 +198,8 @@ struct gossip_interval {
   static constexpr bool skips_dead_letter = true;
   duration interval{};
 };
-/// Prepares a leave: the tenants hand over their work, and then the node waits for the last messages from its peers.
-/// After that wait, the node calls `on_done`.
+/// Prepares a leave: the node hands off its singletons and entities, and then waits for the last messages from its
+/// peers. After that wait, the node calls `on_done`.
 struct drain {
   static constexpr bool skips_dead_letter = true;
   std::function<void()> on_done;

@@ -45,7 +45,8 @@ struct node_state {
   using link_map = std::unordered_map<std::string, std::shared_ptr<peer_link>>;  ///< keyed by the member's name
 
   std::string address;
-  /// Only the node's actor may use this pointer. The next join resets it.
+  /// The node's transport. Only the node's actor may use this pointer, which is reset when the actor system joins
+  /// again.
   std::shared_ptr<cluster::transport> transport;
   std::weak_ptr<cluster::transport> shared_transport;  ///< `transport`, for use from any thread
   std::weak_ptr<actor_kernel::kernel_state> kernel;
@@ -64,13 +65,15 @@ struct node_state {
   };
   actor_kernel::guarded<urgent_inputs> urgent;
   std::atomic<bool> has_urgent{false};
-  /// A membership frame up to this size is urgent. Larger ones only transfer the list of members, and can wait.
+  /// A membership frame up to this size bypasses the mailbox. Larger ones only transfer the list of members, and can
+  /// wait.
   std::size_t urgent_frame_bytes_max{0};
 
   actor_kernel::guarded<actor_ref<node_message>> actor;  ///< null before the node has begun and after it has stopped
   actor_kernel::guarded<std::shared_ptr<const member_snapshot>> members;
   actor_kernel::guarded<link_map> links;
-  actor_kernel::guarded<node_listeners> listeners;  ///< filled when the node stops, for the next join
+  /// Saved when the node stops, so that the next join can take them over.
+  actor_kernel::guarded<node_listeners> listeners;
   /// The object that `try_join` returned. If it still exists when the actor system joins again, `try_join` gives it the
   /// new state and returns it again.
   std::weak_ptr<node> handle;
@@ -83,7 +86,7 @@ struct node_state {
   std::atomic<bool> was_asked_to_leave{false};
   std::shared_ptr<cluster::readiness> readiness;    ///< shared with the earlier nodes of this actor system
   std::shared_ptr<cluster::join_guard> join_guard;  ///< null without TLS
-  /// Set only in a member's own state. Null in the state of a guest or of a `gateway_actor`.
+  /// The component that serves this member's guests. Null in the `node_state` of a guest or of a `gateway_actor`.
   std::shared_ptr<guests::gateway> gateway;
 
   struct figures {

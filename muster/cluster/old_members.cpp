@@ -1,5 +1,6 @@
-// Keeps a node with a derived name (node_names.hpp) from joining while any member runs a release before 0.6.0. Such a
-// member would drop all of that node's frames. See "Names" in docs/internals/protocols/cluster.md.
+// Keeps a node with a derived name (its certificate's name plus a random suffix) from joining while any member runs a
+// release before 0.6.0. Such a member would drop all of that node's frames. See "Names" in
+// docs/internals/protocols/cluster.md.
 
 #include "muster/cluster/node_core.hpp"
 #include "muster/cluster/node_names.hpp"
@@ -67,7 +68,8 @@ bool node_core::screen_handshake(byte_view payload, instant now) {
     if (release == peer_release::old) old_member = &peer;
     if (release != peer_release::unknown || !is_reachable(peer.node) || broken_links_.contains(peer.node)) return;
     knows_all = false;
-    actors_.offer_link(peer.node, now);  // the answer reveals the peer's release before the joining node retries
+    // Offer a link to learn the peer's release, so that it is known when the joining node retries.
+    actors_.offer_link(peer.node, now);
   });
   if (old_member == nullptr) return knows_all;
   const membership::refused refusal{

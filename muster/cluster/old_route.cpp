@@ -19,7 +19,7 @@ bool has_room_in_transport(const node_state& state, const peer_link& link, std::
 
 bool has_room(const node_state& state, peer_link& link) {
   const peer_link::old_queue& queue = link.queue_for_old_peer();
-  // Leave room for the largest message, but at most half of the queue.
+  // Require enough free space for the largest possible message, but for no more than half of the queue.
   const std::size_t next_bytes = std::min(state.frame_bytes_max, state.waiting_bytes_max / 2);
   return queue.waiting_bytes.load() + next_bytes <= state.waiting_bytes_max &&
          has_room_in_transport(state, link, queue.reserved_bytes.load() + next_bytes + message_overhead_bytes);
@@ -27,7 +27,8 @@ bool has_room(const node_state& state, peer_link& link) {
 
 peer_link::outcome send(const node_state& state, const std::shared_ptr<peer_link>& link, const actor_address& to,
                         std::string_view name, bytes content) {
-  // Reserve the space before checking the limits, so that the transport can take every message that is accepted here.
+  // Reserve the space before checking the limits, so that concurrent senders cannot together accept more than the
+  // transport can take.
   peer_link::old_queue& queue = link->queue_for_old_peer();
   const std::size_t size = content.size() + tell_overhead_bytes_max(to.path, name);
   node_input::remote_tell input{to,

@@ -58,7 +58,8 @@ struct options {
   std::size_t arrived_bytes_max{std::size_t{64} * 1024 * 1024};
   /// Limits the watches between this node and each other node, separately in each direction.
   std::size_t watches_per_node_max{100'000};
-  /// How long an out-of-order message from a node without links waits for the missing earlier messages.
+  /// How long an out-of-order message waits for the missing earlier messages. This applies only to senders whose
+  /// release does not support links.
   duration gap_timeout{std::chrono::milliseconds{200}};
   std::size_t gap_frames_max{4096};  ///< how many out-of-order messages from one node may wait
   /// Limits the total size of the waiting out-of-order messages from one node.
@@ -102,9 +103,9 @@ struct options {
   /// How long a node that has joined waits for the registrations of a member that does not answer. It waits five times
   /// as long if a transfer is in progress. After that, its listings count as complete.
   duration gather_timeout{std::chrono::seconds{2}};
-  /// True if the node keeps its address across restarts, so that a running cluster may have it as a seed. Unless an
-  /// established member answers, such a node waits 1.5 s before it hosts actors and before its listings count as
-  /// complete.
+  /// True if the node keeps its address across restarts, so that a running cluster may have it as a seed. Such a node
+  /// gives that cluster 1.5 s to find it, before it hosts actors and before its listings count as complete. The wait
+  /// ends early if an established member answers.
   bool may_be_seed{false};
   /// If true, the node is not ready until the program calls `node::set_ready`. Until then it takes no singleton or
   /// entity from another host.

@@ -24,7 +24,8 @@ void ordered_inbox::push(std::uint64_t sequence, actor_message message, std::siz
 }
 
 void ordered_inbox::handle_tick(instant now, std::vector<actor_message>& out) {
-  // A gap's timeout starts when the message right behind the gap arrives. So several gaps may be overdue at once.
+  // Loop, because several gaps may be overdue at once: each gap's timeout starts when the message right behind it
+  // arrives.
   while (next_deadline() <= now) {
     skip_gap(out);
   }

@@ -15,7 +15,8 @@ namespace muster::cluster {
 inline constexpr std::string_view node_path = "/system/cluster/node";
 inline constexpr std::string_view node_actor_name = "cluster/node";
 
-/// Asks which actor lives at a path. It is sent to that path, with `any_incarnation`, but the node answers it.
+/// Asks which actor lives at a path. The question is addressed to that path with `any_incarnation`, but the receiving
+/// node answers it instead of the actor.
 struct path_question {
   static constexpr std::string_view message_name = "muster.path.question";
   actor_address address;  ///< the address of the asking actor
@@ -39,7 +40,7 @@ struct path_codec {
   static std::optional<Message> read(const actor_system&, byte_reader& reader) { return Message{read_address(reader)}; }
 };
 
-/// A ref with which to ask about a path of another node, or to watch the answer.
+/// Returns a ref for sending a `path_question` to another node, or for watching whether the answer becomes outdated.
 [[nodiscard]] inline actor_ref<path_question> path_ref(std::shared_ptr<actor_kernel::kernel_state> kernel,
                                                        const actor_address& address) {
   using question_endpoint = actor_kernel::remote_endpoint<path_question, path_codec<path_question>>;

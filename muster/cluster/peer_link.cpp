@@ -23,15 +23,15 @@ namespace {
 constexpr std::size_t held_count_max = 200'000;
 /// Spare capacity, so that concurrent senders that have all passed the check for room can all send.
 constexpr std::size_t spare_count = 1024;
-/// Link notices may exceed the link's limits on bytes and messages by this factor.
+/// Control messages (`link_notice`) may exceed the link's limits on bytes and messages by this factor.
 constexpr std::size_t notice_factor = 2;
 /// Limits the packets that one `flush` writes, so that the node's actor also gets to handle its other inputs.
 constexpr std::size_t packets_per_flush_max = 16;
-/// The backlog at which a guest applies backpressure to its senders. It is half of a member's default `guests::quota`,
-/// so that the member does not stall the link.
+/// How many unhandled bytes a guest may have at a member before the guest applies backpressure to its own senders. It
+/// is half of the member's default limit (`guests::quota`), at which the member would stall the whole link.
 constexpr std::size_t guest_budget_bytes = std::size_t{16} * 1024 * 1024;
-/// The mailbox capacity that a guest assumes if a flow control credit reports none. Only members that run 0.6.0 send a
-/// guest such a credit. They stall the guest's link when more than this many of its messages wait.
+/// The mailbox capacity that a guest assumes for a member that runs 0.6.0, whose flow control messages do not report a
+/// capacity. Such a member stalls the guest's link when more than this many of the guest's messages wait.
 constexpr std::uint64_t old_member_capacity = 256;
 
 bytes link_frame_prefix(std::uint64_t cluster, const actor_node& from, const actor_node& to) {
@@ -41,8 +41,9 @@ bytes link_frame_prefix(std::uint64_t cluster, const actor_node& from, const act
   return encode_frame({channel::actors, cluster, from.name, from.incarnation.value()}, std::move(payload).take());
 }
 
-/// Returns a new link's first epoch. It is derived from the time, so that a later link between the same two
-/// incarnations starts above this link's last epoch.
+/// Returns a new link's first epoch. A receiver drops packets whose epoch is lower than the latest that it has seen. So
+/// the epoch is derived from the time, which puts it above the epochs of earlier links between the same two
+/// incarnations.
 std::uint64_t first_epoch(instant now) {
   const auto milliseconds = std::chrono::duration_cast<std::chrono::milliseconds>(now.time_since_epoch()).count();
   return static_cast<std::uint64_t>(std::max<std::int64_t>(milliseconds, 0)) + 1;
@@ -54,8 +55,8 @@ void add_mark(links::sender& out, links::heading to, const std::optional<links::
   out.add({to, links::encode(*mark)}, {});
 }
 
-/// Returns the packet without its messages, for a guest whose quota is exhausted. The receiver still answers it if it
-/// is a probe, but reports no gap. So the sender neither gives up nor resends.
+/// Strips the messages from a packet, to pause a guest that has exhausted its quota. The stripped packet still gets any
+/// acknowledgement that it requests, without a report of missing data. So the guest neither gives up nor resends.
 links::packet without_body(const links::packet& arrived) {
   links::packet out{.epoch = arrived.epoch, .round = arrived.round, .oldest = arrived.oldest, .number = arrived.oldest};
   out.wants_ack = arrived.wants_ack;
@@ -116,7 +117,7 @@ auto peer_link::update(Change&& change) {
 void peer_link::announce_shape(links::sender& out, std::string_view name) const {
   const std::string shape = setup_.codecs ? setup_.codecs->shape_of(name) : std::string{};
   if (shape.empty()) return;
-  // No other message has this notice's path or sender, so the notice never waits behind a large message.
+  // Give this notice a path and a sender that no other message has, so that it never waits behind a large message.
   out.add({{.path = link_notice::shape_path, .name = link_notice::shape}, encode_shape_notice({name, shape})},
           {.sender = std::numeric_limits<std::uint64_t>::max()});
 }
@@ -163,7 +164,7 @@ peer_link::outcome peer_link::check_room(const actor_address& to) {
     if (!locked.is_reachable) return outcome::unreachable;
     if (locked.current == mode::old_peer) return outcome::old_peer;
     cores& parts = cores_of(locked);
-    // Leave room for the largest message, but at most half of the link's capacity.
+    // Require enough free space for the largest possible message, but for no more than half of the link's capacity.
     const std::size_t next_bytes = std::min(setup_.message_bytes_max, setup_.held_bytes_max / 2);
     if (parts.out.held_bytes() + next_bytes > setup_.held_bytes_max ||
         parts.out.held_count() + spare_count > held_count_max) {
@@ -229,7 +230,8 @@ void peer_link::handle_credit(std::string_view path, links::progress credit) {
 }
 
 bool peer_link::handle_shape(std::string_view name, std::string_view shape) {
-  // `incompatible_types_` cannot grow without limit, because only a type that this node knows can be incompatible.
+  // Remember an incompatible type. The set needs no size limit, because only a type that this node knows can be
+  // incompatible.
   return setup_.codecs && !shapes_fit(shape, setup_.codecs->shape_of(name)) && incompatible_types_.emplace(name).second;
 }
 

@@ -42,8 +42,8 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
     std::size_t message_bytes_max{0};  ///< the limit for an outgoing message
     std::size_t batch_bytes_max{0};    ///< the limit for an incoming batch
     duration timeout{};
-    actor_executor& clock;                         ///< unused once the link is closed
-    std::shared_ptr<const inbound_codecs> codecs;  ///< supplies the shapes of message types; may be null
+    actor_executor& clock;                         ///< supplies the time; not used after the link is closed
+    std::shared_ptr<const inbound_codecs> codecs;  ///< supplies the byte layouts of message types; may be null
     /// Makes the node's actor call `flush`. That actor may run inline, on the calling thread.
     std::function<void(std::shared_ptr<peer_link>)> wake;
     std::unique_ptr<guests::quota> quota{};  ///< null unless the peer is a guest
@@ -67,8 +67,8 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
 
   [[nodiscard]] const setup& settings() const noexcept { return setup_; }
   [[nodiscard]] old_queue& queue_for_old_peer() noexcept { return old_queue_; }
-  /// True if the link is open and its peer runs 0.3.0 or 0.4.0. Requests on such a link carry no records
-  /// (request_heading.hpp).
+  /// True if the link is open and its peer runs 0.3.0 or 0.4.0. Requests on such a link carry no metadata, such as
+  /// their deadline (request_heading.hpp).
   [[nodiscard]] bool lacks_records() const noexcept { return lacks_records_.load(std::memory_order_relaxed); }
 
   [[nodiscard]] peer_release release() const noexcept { return release_.load(std::memory_order_relaxed); }
@@ -78,9 +78,11 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
 
   // --- senders ---
 
-  /// Queues a message. Also sets its `has_credit` if the flow control for its receiver (`links::pace`) has credit left.
+  /// Queues a message for the peer. Sets the message's `has_credit` if this node still has flow control credit for the
+  /// receiving actor.
   [[nodiscard]] outcome send(links::message item, const links::ordering& order);
-  /// Sends a `link_notice`. Notices have reserved capacity, and are accepted even if the peer is unreachable.
+  /// Sends a control message (a `link_notice`). Such messages have reserved capacity, and are accepted even if the peer
+  /// is unreachable.
   outcome send_notice(const links::heading& to, byte_view content, const links::ordering& order = {});
   /// Returns `accepted` if there is room for a message to this actor. The first call for an actor starts flow control
   /// (`links::pace`) for it.
@@ -101,15 +103,15 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
   /// Calls `deliver` for each batch that is now in order. The calls of all threads are serialised.
   void handle_packet(const links::packet& arrived, const std::function<delivered(byte_view batch)>& deliver);
   void handle_credit(std::string_view path, links::progress credit);
-  /// Compares the peer's shape of a message type with this node's. Returns true the first time that they are found to
-  /// be incompatible. Call it, and `is_incompatible`, only from the `deliver` callback of `handle_packet`.
+  /// Compares the peer's shape (byte layout) of a message type with this node's. Returns true the first time that they
+  /// are found to be incompatible. Call it, and `is_incompatible`, only from the `deliver` callback of `handle_packet`.
   bool handle_shape(std::string_view name, std::string_view shape);
   [[nodiscard]] bool is_incompatible(std::string_view name) const { return incompatible_types_.contains(name); }
   /// The numbers of the peer's asks that wait for an answer to this message. `request` may be null.
   [[nodiscard]] std::vector<std::uint64_t> asks_of_peer(byte_view content,
                                                         const actor_kernel::request_record* request) const;
-  /// Tells the peer to fail the asks that wait for an answer to a discarded message. Call it for a message without a
-  /// request record that has become a dead letter here, because its receiver has stopped.
+  /// Tells the peer to fail the asks that wait for an answer to a discarded message. Call it when a message that has no
+  /// `request_record` becomes a dead letter because its receiver has stopped.
   void report_discarded(const links::heading& to, byte_view content);
   /// Tells the peer that a message failed after the link had accepted it, for example during decoding in its receiver's
   /// turn. Returns false if the report cannot be sent.
@@ -124,10 +126,10 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
   };
   struct effects {
     std::vector<outgoing_packet> packets{};
-    bool has_more{false};        ///< call `flush` again, unless the transport has refused a packet
+    bool has_more{false};        ///< more packets are pending; call `flush` again, unless the transport has refused one
     bool has_losses{false};      ///< messages were lost; call `take_losses`
-    bool needs_decision{false};  ///< messages wait for `open` or `fall_back`
-    bool starts_ticks{false};    ///< call `tick` from now on
+    bool needs_decision{false};  ///< messages wait until the caller finds out whether the peer supports links
+    bool starts_ticks{false};    ///< the link has become active; call `tick` periodically from now on
     // Only `tick` sets the remaining fields.
     bool ends_ticks{false};
     bool has_timed_out{false};

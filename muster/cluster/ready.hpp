@@ -52,8 +52,8 @@ struct lost_message {
   actor_address to;
   dead_letter_reason reason{};
   std::string name{};  ///< the `message_name` of the message's type; empty if unknown
-  /// The asks whose `reply_to` the message may hold; used only if `request` is null. It is nullopt (unknown) if the
-  /// receiving node does not support links.
+  /// The numbers of the asks that may be waiting for an answer to this message; used only if `request` is null. Nullopt
+  /// means that they are unknown, because the receiving node does not support links.
   std::optional<std::vector<std::uint64_t>> asks{};
   bool is_reported{false};  ///< the dead letter has already been published
   actor_kernel::request_ptr request{};
@@ -62,8 +62,8 @@ struct lost_message {
 
 [[nodiscard]] dead_letter_reason reason_of(delivery_failure failure) noexcept;
 
-/// A `current` peer runs 0.6.0 or later, and supports derived names and guests (node_names.hpp). An `old` peer does
-/// not.
+/// How old a peer's release is. A `current` peer runs 0.6.0 or later. Unlike an `old` peer, it supports guests and node
+/// names derived from certificates.
 enum class peer_release : std::uint8_t { unknown, old, current };
 
 /// Reports whether a peer supports links, once this node has found out.
@@ -113,7 +113,8 @@ struct ready {
   std::vector<lost_message> lost_messages;
   registration_news news;
   std::vector<member_event> events;
-  /// The members whose `has_broken_link` has just become true. `members_changed` is then set too.
+  /// The members that have just stopped answering this node, although they still answer others. If there are any,
+  /// `members_changed` is set too.
   std::vector<member_link> broken_links;
   /// The result of `node_core::members()` has changed. Call that function only then, because it copies all members.
   bool members_changed{false};

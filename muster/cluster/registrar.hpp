@@ -32,9 +32,10 @@ class registrar {
   [[nodiscard]] result<void> add(const gossip::shared_text& key, const gossip::entry& entry);
   /// Removes a registration that was passed to `add`. It is harmless to remove one that the node has refused.
   void remove(const gossip::shared_text& key, const gossip::entry& entry);
-  /// Call this when the node has joined again and has no registrations.
+  /// Forgets all registrations and pending changes. Call it when the node has joined again, and so has no
+  /// registrations.
   void reset() {
-    // Use a new counter, because earlier commits may still change the old one.
+    // Use a new counter, because the node's actor may still change the old one while it applies earlier `commit` calls.
     count_ = std::make_shared<std::atomic<std::int64_t>>(0);
     pending_.clear();
   }

@@ -34,14 +34,14 @@ struct registration_news {
 
   /// This node accepts no more registrations.
   struct closing {
-    std::string reason;      ///< a full sentence
+    std::string reason;      ///< why registrations are rejected, as a full sentence
     bool is_failure{false};  ///< the node was forced to leave, so its existing registrations are invalid
   };
 
   /// The changes, in the order in which they happened. They include the removal of departed nodes' registrations.
   std::vector<gossip::change> changes;
-  /// A node is reachable until an entry here says otherwise. With the option `keep_majority`, a silent node is reported
-  /// only once it has certainly set its own `serves` (below) to false. So no other node takes over its work too early.
+  /// The changes in the reachability of nodes; each node starts as reachable. With `keep_majority`, a node is reported
+  /// as unreachable only when it has certainly stopped serving, so that no other node takes over its work too early.
   std::vector<reachability> nodes;
   /// With `keep_majority`: whether this node's own registrations are valid; initially true. While this node cannot be
   /// sure of a majority, they are invalid, and `nodes` reports all peers as unreachable.
@@ -50,7 +50,7 @@ struct registration_news {
   /// old incarnation and adds it to the new one. For many registrations that takes several turns.
   std::optional<actor_node> new_identity;
   std::optional<closing> closed;
-  /// After `closed`: this node has joined again, and has no registrations of its own yet.
+  /// True if this node accepts registrations again, because it has rejoined. It has none of its own yet.
   bool reopened{false};
   /// Whether the listings are complete once the changes above are applied. It may repeat the last value.
   std::optional<view_state> view{};

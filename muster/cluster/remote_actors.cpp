@@ -52,14 +52,14 @@ void remote_actors::handle_node_up(const actor_node& node, instant now) {
     }
   }
   terminate_pending_before(node);
-  // Erase the conversations with earlier incarnations of `node`, which can no longer return.
+  // Erase the message and watch state for earlier incarnations of `node`, which can no longer return.
   conversations_.erase(conversations_.lower_bound({node.name, node_incarnation{0}}), conversations_.lower_bound(node));
   if (had_conversation) retry(peer, now);
 }
 
 remote_actors::conversations::iterator remote_actors::conversation_with(const actor_node& node) {
-  // A node that is not a member may still have a conversation, which `handle_node_dropped` has kept in case the node
-  // returns. Such a conversation must not be used, so check membership first.
+  // Check membership first. `conversations_` may still have an entry for a former member, kept in case that node
+  // returns, and such an entry must not be used.
   const std::optional<bool> reachability = reachability_of_(node);
   if (!reachability) return conversations_.end();
   const auto [peer, is_new] = conversations_.try_emplace(node, options_);
@@ -76,7 +76,8 @@ void remote_actors::handle_node_unreachable(const actor_node& node) {
 }
 
 void remote_actors::handle_node_removed(const actor_node& node, instant now) {
-  terminate_pending_before({node.name, node_incarnation{node.incarnation.value() + 1}});  // including `node` itself
+  // Add 1 to the incarnation, so that the pending watches on `node` itself end too.
+  terminate_pending_before({node.name, node_incarnation{node.incarnation.value() + 1}});
   const auto peer = conversations_.find(node);
   if (peer == conversations_.end()) return;
   flush_inbox(peer, now);
@@ -89,7 +90,7 @@ void remote_actors::handle_node_removed(const actor_node& node, instant now) {
 void remote_actors::handle_node_dropped(const actor_node& node) {
   if (const auto peer = conversations_.find(node); peer != conversations_.end()) {
     end_watches(node, peer->second);
-    // If the node returns, it must negotiate a new link.
+    // Forget whether the node supports links, so that a new link is negotiated if it returns.
     if (options_.has_links) peer->second.kind = peer_kind::unknown;
     peer->second.is_reachable = false;
     peer->second.retry_at = instant_never;
@@ -139,7 +140,8 @@ void remote_actors::handle_new_incarnation(actor_node self) {
     for (const auto& [target, state] : peer_state.watches) {
       peer_state.unconfirmed.insert(target);
     }
-    // Watch requests must wait: the peer would drop them until it has met this node's new incarnation.
+    // Hold back watch requests by marking the peer as unreachable. It would drop them until it knows this node's new
+    // incarnation.
     peer_state.is_reachable = false;
     peer_state.retry_at = instant_never;
   }
@@ -220,7 +222,7 @@ void remote_actors::handle_local_ended(const actor_key& key, instant now) {
 }
 
 void remote_actors::handle_undelivered(const delivery& delivery, delivery_failure reason) {
-  --counters_.delivered;  // the message was counted when it was added to `effects::deliveries`
+  --counters_.delivered;  // undo the increment from when the message was added to `effects::deliveries`
   ++counters_.undelivered;
   if (const auto peer = conversations_.find(delivery.from); peer != conversations_.end()) {
     send(peer, undelivered{delivery.message.to, delivery.message.name, reason});
@@ -259,7 +261,8 @@ void remote_actors::handle_greeting(conversations::iterator peer, const link_gre
 void remote_actors::decide(conversations::iterator peer, peer_kind kind, instant now, bool has_records) {
   if (peer->second.kind != peer_kind::unknown) return;
   peer->second.kind = kind;
-  // If a packet has overtaken the greeting, the greeting may never arrive. So infer the release from `kind`.
+  // If the peer's release is still unknown, infer it from `kind`. The `link_greeting` that states the release may never
+  // arrive once a packet has overtaken it.
   peer_release& release = peer->second.release;
   if (release == peer_release::unknown) release = kind == peer_kind::old ? peer_release::old : peer_release::current;
   out_.link_decisions.push_back({peer->first, kind == peer_kind::with_links, has_records, release});
@@ -274,7 +277,7 @@ result<void> remote_actors::handle_link_control(const actor_node& from, byte_vie
     ++counters_.misdirected;
     return {};
   }
-  decide(peer, peer_kind::with_links, now);  // the packet has opened the link already
+  decide(peer, peer_kind::with_links, now);  // this message came over a link, so the peer supports links
   dispatch(peer, envelope->message, now);
   return {};
 }

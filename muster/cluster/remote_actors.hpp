@@ -70,16 +70,17 @@ class remote_actors {
   void handle_node_up(const actor_node& node, instant now);
   void handle_node_unreachable(const actor_node& node);
   void handle_node_removed(const actor_node& node, instant now);
-  /// This node knew `node` before it rejoined the cluster, and has given up waiting for `node` to reappear as a member.
-  /// Ends the watches between the two. Unlike a removed node, `node` may return with the same incarnation, so the
-  /// sequence numbers of the messages to and from it are kept.
+  /// Ends the watches between this node and `node`, a former peer that has not reappeared since this node rejoined.
+  /// Unlike a removed node, `node` may return with the same incarnation, so the sequence numbers of the messages to and
+  /// from it are kept.
   void handle_node_dropped(const actor_node& node);
   /// This node has left the cluster. Ends the watches on actors whose node is still unknown.
   void handle_cluster_left();
   /// Delivers all received messages that are waiting for an earlier, missing message. Call it before this node gets a
   /// new incarnation, because the peers then restart their sequence numbers.
   void flush_inboxes(instant now);
-  /// This node has a new incarnation, so peers have forgotten its watches. Call `flush_inboxes` first.
+  /// Switches to this node's new incarnation, and prepares to resend its watches, which the peers have forgotten. Call
+  /// `flush_inboxes` first.
   void handle_new_incarnation(actor_node self);
 
   // --- from this node's actors ---
@@ -134,18 +135,19 @@ class remote_actors {
     explicit conversation(const options& options)
         : kind{options.has_links ? peer_kind::unknown : peer_kind::old}, inbox{options} {}
 
-    peer_kind kind;  ///< while this is `unknown`, only link offers are sent
+    peer_kind kind;  ///< whether the peer supports links; while that is `unknown`, only link offers are sent
     bool is_offering{false};
     bool has_greeted{false};  ///< the peer's `link_greeting` has arrived
     peer_release release{peer_release::unknown};
     bool is_reachable{true};
     std::uint64_t last_sequence{0};  ///< the number of the last payload sent
-    std::uint64_t rounds{0};         ///< the number of rounds that this node has started
+    std::uint64_t rounds{0};         ///< the counter that numbers this node's `watch`, `unwatch` and `ended` messages
     ordered_inbox inbox;
-    std::map<actor_key, outgoing_watch> watches;          ///< the peer's actors that we watch
-    std::set<actor_key> unconfirmed;                      ///< watches whose latest request is unconfirmed
-    std::map<actor_key, watched_state> watched_by;        ///< our actors that the peer watches
-    std::map<actor_key, std::uint64_t> unconfirmed_ends;  ///< unconfirmed `ended` notices, with their rounds
+    std::map<actor_key, outgoing_watch> watches;    ///< the peer's actors that we watch
+    std::set<actor_key> unconfirmed;                ///< watches whose latest request is unconfirmed
+    std::map<actor_key, watched_state> watched_by;  ///< our actors that the peer watches
+    /// The `ended` notices that the peer has not confirmed, each with its request number.
+    std::map<actor_key, std::uint64_t> unconfirmed_ends;
     instant retry_at{instant_never};
     int fruitless_retries{0};         ///< consecutive retries without progress; each doubles the delay
     std::size_t last_unconfirmed{0};  ///< the number of unconfirmed requests and notices at the last retry
@@ -157,8 +159,8 @@ class remote_actors {
     std::map<std::pair<actor_incarnation, actor_key>, death_watch> watchers;  ///< keyed by watcher and target
   };
 
-  /// Returns the conversation with a member, or `end()` for a non-member. It is created on first use, because most
-  /// pairs of nodes never exchange actor messages.
+  /// Returns the state of the messages and watches with a member, or `end()` for a non-member. It is created on first
+  /// use, because most pairs of nodes never exchange actor messages.
   [[nodiscard]] conversations::iterator conversation_with(const actor_node& node);
   void send(conversations::iterator to, actor_message message, std::optional<actor_address> recipient = {});
   void send_without_link(conversations::iterator to, actor_message message,
@@ -183,7 +185,7 @@ class remote_actors {
   void handle(conversations::iterator from, ended_heard& message, instant now);
   void handle(conversations::iterator from, stop_request& message, instant now);
 
-  /// Starts a new round for a watch, and repeats the request until it is confirmed.
+  /// Sends a `watch` or `unwatch` request under a new request number (round), and repeats it until it is confirmed.
   void start_round(conversations::iterator peer, const actor_key& key, instant now);
   /// Sends or resends the current `watch` or `unwatch` request.
   void send_request(conversations::iterator peer, const actor_key& key);
@@ -193,7 +195,7 @@ class remote_actors {
     wake_at(deadline);
   }
   void wake_at(instant deadline) { next_deadline_ = std::min(next_deadline_, deadline); }
-  /// Returns the watch of `key` if `round` is its current round, and null otherwise.
+  /// Returns the watch of `key` if `round` is the number of its latest request, and null otherwise.
   [[nodiscard]] static outgoing_watch* find_watch(conversation& peer_state, const actor_key& key, std::uint64_t round);
   /// Reports `terminated` to all local watchers and removes the watch.
   void terminate_watch(conversation& peer_state, const actor_key& key);

@@ -13,7 +13,7 @@ namespace {
 using std::chrono::microseconds;
 
 void write_request(byte_writer& out, const actor_kernel::request_record& request, instant now) {
-  // 0 means that the request has no deadline.
+  // Encode the remaining time as at least 1, because 0 means that the request has no deadline.
   const microseconds left =
       request.expires() ? std::max(std::chrono::ceil<microseconds>(request.time.deadline - now), microseconds{1})
                         : microseconds{0};

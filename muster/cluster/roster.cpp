@@ -10,7 +10,8 @@ namespace muster::cluster {
 
 std::string to_text(const roster& content) {
   auto text = fmt::format("muster-roster 1\nstamp {}\n", content.stamp.value());
-  // The holder line is only for operators: Kubernetes shows this name as the Lease's holder.
+  // Name the oldest active node in a "holder" line. The line is only for operators: Kubernetes shows this name as the
+  // Lease's holder.
   const auto oldest = std::ranges::find(content.entries, false, &roster::entry::is_evicted);
   if (oldest != content.entries.end()) text += fmt::format("holder {}\n", oldest->node.name);
   if (content.is_new) text += "new\n";
@@ -43,7 +44,8 @@ std::optional<roster> parse_roster(std::string_view text) {
     entry.lease = std::chrono::milliseconds{next(std::uint32_t{})};
     if (entry.lease < arbiter_lease_least || entry.lease > arbiter_lease_most) return std::nullopt;
   }
-  // The round trip detects a different version, unknown lines, malformed numbers and missing fields.
+  // Validate the text by writing the roster back and comparing. This detects a different version, unknown lines,
+  // malformed numbers and missing fields.
   if (to_text(content) != text) return std::nullopt;
   return content;
 }

@@ -22,7 +22,8 @@ struct roster {
     actor_node node;
     roster_stamp stamp;
     std::chrono::milliseconds lease{};
-    bool is_evicted{false};  ///< the entry will never give another lease, but an earlier lease may still be valid
+    /// The node cannot renew its lease through this entry, but its last lease may still be valid.
+    bool is_evicted{false};
 
     friend bool operator==(const entry&, const entry&) = default;
   };

@@ -94,7 +94,7 @@ std::shared_ptr<peer_link> route::link_to(const actor_node& peer) const {
 }
 
 bool route::has_room(const actor_address& to) const {
-  // An unreachable node counts as having room, because `tell` then fails for another reason.
+  // Report room for an unreachable node, so that the sender does not wait: its `tell` fails anyway.
   const auto link = link_to(to.node);
   const auto outcome = link ? link->check_room(to) : peer_link::outcome::unreachable;
   if (outcome == peer_link::outcome::old_peer) return old_route::has_room(*state_, *link);
@@ -186,7 +186,7 @@ bool node_state::tell_urgent(node_input::urgent&& input, std::size_t size_bytes)
     queue.inputs.push_back(std::move(input));
     return true;
   });
-  // One `wake_up` is enough for all inputs that arrive until the node calls `take_urgent`.
+  // Wake the node only for the first queued input, because `take_urgent` then takes all of them.
   if (has_room && !has_urgent.exchange(true, std::memory_order_acq_rel)) (void)tell(node_input::wake_up{});
   return has_room;
 }
@@ -250,8 +250,8 @@ void frame_receiver::handle_line_frame(std::string_view line, bytes frame, std::
 }
 
 bool frame_receiver::wants_pause_after(byte_view frame) const {
-  // Apply backpressure well before the queue is full. If it fills up anyway, frames from nodes without links are
-  // dropped. Only actor frames cause a pause, so probes never wait.
+  // Apply backpressure well before the queue is full, because a full queue drops frames, and releases without links do
+  // not resend them. Pause only for actor frames, so that the failure detector's pings never wait.
   return frame.size() > 1 && frame[1] == static_cast<std::uint8_t>(channel::actors) &&
          state_->arrived_bytes->load(std::memory_order_relaxed) > state_->arrived_bytes_max / 16;
 }

@@ -3,7 +3,7 @@
 namespace muster::cluster {
 namespace {
 
-/// Removes the rest of the current group, with its closing bracket.
+/// Skips the rest of the current bracketed group in `shape`, including its closing bracket.
 void skip_group(std::string_view& shape) noexcept {
   for (int depth = 1; depth != 0 && !shape.empty(); shape.remove_prefix(1)) {
     if (std::string_view{"{[<("}.find(shape.front()) != std::string_view::npos) ++depth;
@@ -11,8 +11,8 @@ void skip_group(std::string_view& shape) noexcept {
   }
 }
 
-/// Whether this letter ends the comparison of the current group. '?' means that the rest is unknown. '}' and '>' close
-/// groups that may be shorter than their counterparts.
+/// Whether this character of a shape ends the comparison of the current bracketed group. '?' means that the rest is
+/// unknown. '}' and '>' close groups that may have more elements in the other shape.
 bool ends_comparison(char letter) noexcept { return letter == '?' || letter == '}' || letter == '>'; }
 
 }  // namespace

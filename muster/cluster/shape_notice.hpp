@@ -7,7 +7,7 @@
 
 namespace muster::cluster {
 
-/// The content of the message `link_notice::shape`.
+/// Announces a message type's name and byte layout to a peer. It is sent as `link_notice::shape`.
 struct shape_notice {
   std::string_view name;
   std::string_view shape;
@@ -22,7 +22,8 @@ struct shape_notice {
   return std::move(out).take();
 }
 
-/// Returns views into `input`. A malformed notice has an empty shape, which fits every other shape.
+/// Decodes a notice into views of `input`. A malformed notice yields an empty shape, which is compatible with every
+/// other shape.
 [[nodiscard]] inline shape_notice decode_shape_notice(byte_view input) noexcept {
   byte_reader in{input};
   const std::string_view name = in.string();

@@ -43,8 +43,8 @@ struct tenant_news {
   // The remaining fields are empty without an arbiter.
   /// The nodes that may be running the work, even if they are in `silenced` or are not members.
   std::set<actor_node> possible_owners{};
-  /// If this is set, the tenant must call it before it can get a lease. So a node that is not ready to run any work
-  /// cannot win the arbitration in a partition.
+  /// Requests a lease from the arbiter. If this function is set, the tenant gets no lease until it has called it. This
+  /// keeps a node that is not ready to run any work from winning the arbitration in a partition.
   std::function<void()> request_lease{};
   std::string arbiter_obstacle{};  ///< why the arbiter gives no lease, if `lease` is null for that reason
 };
@@ -57,7 +57,8 @@ struct tenant_absent {
   actor_node node;
 };
 
-/// Reports that a one-way message to the path `TENANT/key` on another node has become a dead letter on this node.
+/// Tells a tenant that a one-way message to one of its singletons or entities on another node has become a dead letter
+/// on this node. `key` identifies the recipient.
 struct tenant_lost_tell {
   static constexpr bool skips_dead_letter = true;
 

@@ -44,7 +44,8 @@ bool tenant_group::handle_lost(const lost_message& message) const {
       owner->tell({message.to.path.substr(tenant.path().size() + 1)});
     }
   }
-  // A tenant sends to the tenants at the same path on other nodes. So the recipient's path identifies the sender.
+  // Find the sending tenant by the recipient's path. This works because a tenant sends to the tenants at its own path
+  // on other nodes.
   const auto sender = std::ranges::find(tenants_, message.to.path, &any_ref::path);
   if (sender == tenants_.end()) return false;
   if (const auto tenant = sender->as<tenant_absent>(); tenant && message.reason == dead_letter_reason::stopped) {
@@ -125,8 +126,8 @@ void tenant_group::notify_tenants() {
     for (const auto& tenant : tenants_) tenant.tell(update);
     return;
   }
-  // Tenants consent only to the claims of reachable members. So `arbitration_` must learn every set of reachable
-  // members that the tenants see.
+  // Give `arbitration_` every set of reachable members that the tenants see. A tenant may let any of these members take
+  // over work, so `arbitration_` must count them as possible owners.
   arbitration_->handle_reachable(update.members->reachable_nodes());
   for (const auto& tenant : tenants_) tenant.tell(with_arbitration(update, std::string{tenant.path()}));
 }

@@ -30,7 +30,8 @@ class tenant_group {
   void add(actor_ref<tenant_news> tenant);
   [[nodiscard]] const std::vector<actor_ref<tenant_news>>& tenants() const noexcept { return tenants_; }
 
-  /// Begins, extends or ends the lease. Call it after each input to the membership protocol.
+  /// Begins, extends or ends this node's lease, its permission to run singletons and entities. Call it after each input
+  /// to the membership protocol.
   void renew_lease();
   /// If the members have changed, updates the lease and notifies the tenants. `effects` is a result of
   /// `node_core::poll_ready`. Call this function before the frames in `effects` are sent, because those frames may let
@@ -49,7 +50,7 @@ class tenant_group {
   /// Asks the tenants to hand over their work. Calls `on_done` on any thread when they are done. Repeated calls do
   /// nothing.
   void hand_over(std::function<void()> on_done);
-  /// Ends the lease permanently.
+  /// Permanently ends this node's lease, its permission to run singletons and entities.
   void end();
   /// True after `end` while the node is still removing its entry from the arbiter's record, and so should not leave
   /// yet.
@@ -76,16 +77,16 @@ class tenant_group {
   const std::unique_ptr<arbitration> arbitration_;
   const std::function<void(const std::string&)> on_lease_request_;
   // For each tenant that has requested the lease, the number of the first call to the arbiter after that request. The
-  // tenant gets no lease until that call is answered. An older roster may lack a node that found the tenant absent
-  // here, and took over its work.
+  // tenant gets no lease until that call is answered, because an older answer may omit a node that took over the work
+  // before the tenant existed here.
   std::map<std::string, std::uint64_t> first_calls_;
   std::vector<actor_ref<tenant_news>> tenants_;
   std::set<actor_node> refusing_;
   std::shared_ptr<actor_kernel::lease> lease_;
   node_incarnation lease_incarnation_;
-  // The highest `node_core::quorum_expiry` so far; the lease ends no later than this. This node has a quorum while
-  // enough members have recently answered its pings. So `quorum_expiry` can drop when one of them leaves. Keeping the
-  // highest value gives the tenants time to stop cleanly.
+  // The highest `node_core::quorum_expiry` so far; the lease ends no later than this. The current `quorum_expiry` can
+  // drop suddenly when a member leaves, so using the highest value gives the singletons and entities time to stop
+  // cleanly.
   instant quorum_until_{instant::min()};
   // Sent to the tenants during `hand_over`. When they have released all their copies, its deleter calls `on_done`.
   std::weak_ptr<void> leave_guard_;

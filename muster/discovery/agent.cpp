@@ -46,8 +46,8 @@ void agent::on_drained(context& self) {
     }
     if (gateway.ref.try_tell(std::move(state)) && (!usable || gateway.ref == source_)) usable = gateway.ref;
   }
-  // Switch gateways if a send to `source_` has failed. The receptionist's listing does not show that failure if only
-  // this node cannot reach the gateway.
+  // Switch to another replica's gateway if the send to the current one has failed. Waiting for the receptionist would
+  // not help: it keeps listing a gateway that only this node cannot reach.
   if (usable && usable != source_) switch_gateway(usable);
 }
 

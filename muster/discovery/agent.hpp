@@ -25,15 +25,15 @@ struct agent_call {
   actor_ref<service_listing> subscriber{};
 };
 
-/// Whether an owner's offer `next` takes the place of its offer `known`.
+/// Whether the offered instance `next` replaces the instance `known`, which the same actor offered earlier.
 [[nodiscard]] inline bool replaces(const service_instance& next, const service_instance& known) noexcept {
   return known.name == next.name && known.id == next.id && (!next.id.empty() || known.port == next.port);
 }
 
 using agent_message = std::variant<agent_call, listing<agent_state>, offers_wanted, listing_part>;
 
-/// The actor behind a `handle` that works through replicas. It sends this program's offers to every replica's gateway,
-/// and asks one gateway for the services that the program follows.
+/// The actor behind a `handle` that talks directly to replicas. It sends the instances that this program offers to the
+/// gateway actor of every replica, and gets the listings of the followed services from one of them.
 class agent final : public actor<agent_message> {
  public:
   explicit agent(receptionist::handle keys) : keys_{std::move(keys)} {}
@@ -53,7 +53,7 @@ class agent final : public actor<agent_message> {
     std::optional<std::vector<service_instance>> shown;
     std::uint64_t index{0};  ///< the index of the last listing from `source_`, or 0
     listing_part arriving;
-    bool is_awaited{false};  ///< true from a call of `handle::wake` until a listing has an instance
+    bool is_awaited{false};  ///< an on-demand start was requested (`handle::wake`), and no instance is listed yet
   };
 
   void handle(context& self, agent_call& call);
@@ -77,7 +77,7 @@ class agent final : public actor<agent_message> {
     std::uint64_t sent_version{0};
   };
   std::vector<gateway_link> gateways_;
-  any_ref source_;  ///< the gateway that sends listings
+  any_ref source_;  ///< the gateway actor of the replica that currently sends the listings
 };
 
 }  // namespace muster::discovery

@@ -12,7 +12,7 @@
 /// (muster/client/discovery.hpp) or through replicas that have joined this cluster. See docs/guide/client.md.
 namespace muster::discovery {
 
-/// The passing instances of a service, however they were registered, sorted by id.
+/// The instances of a service that pass their health checks, sorted by id. It does not matter how they were registered.
 struct service_listing {
   static constexpr bool is_subscription_update = true;  ///< makes no dead letter if the subscriber has just stopped
 
@@ -39,8 +39,9 @@ class handle {
   /// subscriber gets only the newest listing. While no agent or replica is reachable, the last listing stays in effect.
   /// Throws `refused` for a bad name.
   void subscribe(std::string_view name, const actor_ref<service_listing>& subscriber) const;
-  /// Like `subscribe`. If the service starts on demand and has no passing instance, the grid also starts one, and
-  /// tries again until a listing has an instance. It does not keep the service awake afterwards.
+  /// Subscribes to a service, as `subscribe` does. If the service starts on demand and has no passing instance, the
+  /// grid also starts one, and tries again until a listing has an instance. It does not keep the service running
+  /// afterwards.
   void wake(std::string_view name, const actor_ref<service_listing>& subscriber) const;
   void unsubscribe(std::string_view name, const any_ref& subscriber) const;
 

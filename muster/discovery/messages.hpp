@@ -16,7 +16,8 @@
 /// message may be lost. So an agent repeats its `agent_state`, from which the gateway sees what to request or resend.
 namespace muster::discovery {
 
-/// The size limit for all offers of one program. Its offers and subscriptions must fit into one message together.
+/// The size limit for all instances that one program offers. It exists because the program's offers and subscriptions
+/// must fit into one message together.
 inline constexpr std::size_t offered_bytes_max = std::size_t{512} << 10U;
 inline constexpr std::size_t followed_max = 1024;
 
@@ -44,7 +45,7 @@ struct agent_state {
   static constexpr bool skips_dead_letter = true;
   actor_ref<std::variant<offers_wanted, listing_part>> agent;
   std::uint64_t offers_version{0};
-  std::optional<std::vector<service_instance>> offers{};  ///< omitted if this version was already sent
+  std::optional<std::vector<service_instance>> offers{};  ///< the program's instances; omitted if already sent
   /// The services that the agent follows through this gateway. Maps each lower-case name to the index of the agent's
   /// latest listing, or to 0.
   std::map<std::string, std::uint64_t> followed{};

@@ -38,15 +38,16 @@ bool dispatcher::handle_ended(const actor_ended& notice) {
 
 void dispatcher::send_backlogs(state& locked, message_queue& finished) const {
   if (locked.backlogs.empty()) return;
-  // Send only this many messages per call, so that senders do not wait long for the lock. The next flush comes within
-  // 10 ms.
+  // Send only this many messages per call, so that senders do not wait long for the lock. The next flush continues with
+  // the rest within 10 ms.
   std::size_t budget = 8192;
   const auto cluster_route = setup_.kernel->route();
   const instant now = setup_.kernel->executor().now();
   for (auto& [key, left] : locked.backlogs) {
     const actor_node* const owner = locked.table.remote_owner(left.to->slot());
     if (owner == nullptr || cluster_route == nullptr || !locked.table.is_leaving(left.to->hashed_key())) continue;
-    // No message is ever sent to this path, so `has_room` for it shows only whether the link has spare capacity.
+    // Use a path to which no message is ever sent, so that `has_room` checks only the link's capacity, and not an
+    // actor's flow control.
     const actor_address link_to_owner{*owner, setup_.path + '/', any_incarnation};
     for (; !left.messages.empty() && budget > 0 && cluster_route->has_room(link_to_owner); --budget) {
       waiting_message& first = left.messages.front();

@@ -178,8 +178,8 @@ tell_outcome dispatcher::send_or_queue(state& locked, key_endpoint& to, erased_m
     add_to_backlog(locked, to, std::move(item), std::move(encoded));
     return tell_outcome::accepted;
   }
-  // A kept key's actor is still finishing its work on this node. Another node forwards a message for such a key only if
-  // the actor needs that message, so deliver it. This does not apply if the key's slot has become local again.
+  // Deliver a forwarded message to an actor that is still finishing its work here during a handoff. Other nodes forward
+  // only the messages that this work needs. The rule does not apply if the key's slot has become local again.
   const bool is_needed_here =
       host && host->node == nullptr && !is_local && item->is_forwarded() && locked.table.is_leaving(to.hashed_key());
   if (!locked.waiting.contains(to.key())) {
@@ -188,8 +188,8 @@ tell_outcome dispatcher::send_or_queue(state& locked, key_endpoint& to, erased_m
       return *outcome;
     }
   }
-  // Nested asks bypass the queue limit, so that accepted work can finish. Their number is bounded by the coroutines
-  // that await them.
+  // Nested asks (those made while handling another request) bypass the queue limit, so that accepted work can finish.
+  // Their number is bounded by the coroutines that await them.
   const bool is_nested = depth_of(*item) != 0;
   const bool is_exempt = item->is_from_guest();
   if (!item->has_credit() && !is_nested && !is_exempt && !can_wait(locked, to.key(), encoded.size())) {
@@ -203,7 +203,8 @@ tell_outcome dispatcher::send_or_queue(state& locked, key_endpoint& to, erased_m
   const instant deadline =
       actor_kernel::deadline_after(setup_.kernel->executor().now(), setup_.options.waiting_timeout);
   const std::uint64_t sender = item->is_forwarded() ? other_nodes : actor_kernel::cell::running_here().value();
-  // Do not tie a singleton's message to this node: it may be waiting because the singleton cannot start here.
+  // Leave a singleton's message free to go to another node, because it may be waiting for a singleton that cannot start
+  // here.
   const bool was_local = host ? is_needed_here : is_local && setup_.kind == layout::entities;
   const auto queue = locked.waiting.try_emplace(std::string{to.key()}).first;
   queue->second.push_back(
@@ -328,7 +329,8 @@ bool dispatcher::is_needed(const keeper& host, const waiting_message& entry) noe
 void dispatcher::flush_needed(state& locked, const keeper& host, message_queue& queue, message_queue& finished) const {
   if (host.node == nullptr && !locked.table.is_leaving(queue.front().to->hashed_key())) return;
 
-  std::map<std::uint64_t, const waiting_message*> last_needed;  // each sender's last needed message
+  // For each sender, its last message that the actor needs to finish its work.
+  std::map<std::uint64_t, const waiting_message*> last_needed;
   for (const waiting_message& entry : queue) {
     if (is_needed(host, entry)) last_needed[entry.sender] = &entry;
   }
@@ -437,7 +439,8 @@ kept_keys dispatcher::review_kept(const slot_set& stopping, std::size_t count_ma
   return state_.with([&](state& locked) {
     const slot_set listed = locked.table.own_kept_slots() & ~stopping;
     std::vector<kept_key> keys;
-    // If an actor was serving asks, more may be in flight. So keep its key in the list for one more round.
+    // If an actor was still serving asks, keep its key in the list until the next call, because more asks may be in
+    // flight.
     for (const kept_key& key : locked.table.own_kept()) {
       if (key.needed_depth != 0 && listed[slot_of(key.hash)]) keys.push_back({key.hash});
     }

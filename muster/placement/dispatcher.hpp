@@ -67,8 +67,8 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   [[nodiscard]] std::optional<actor_node> node_of(std::string_view key) const;
   [[nodiscard]] std::size_t actor_count() const;
   [[nodiscard]] std::size_t waiting_count() const;
-  /// Returns the numbers of this node's open asks whose requests have left the queue and whose keys satisfy `matches`.
-  /// `matches` runs under the lock.
+  /// Returns the numbers of this node's unanswered asks that have already been sent to a key that satisfies `matches`.
+  /// `matches` runs under the dispatcher's lock.
   [[nodiscard]] std::vector<std::uint64_t> sent_asks(
       const std::function<bool(const route_table&, key_hash)>& matches) const;
   [[nodiscard]] bool has_room(const key_endpoint& to) const;
@@ -78,11 +78,11 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
 
   // --- for the messages of guests (guest_queues.cpp) ---
 
-  /// Holds a guest's flow control mark until the messages that are now waiting for this key have left the queue, and
-  /// then destroys it, which gives the guest new credit.
+  /// Holds a guest's request for more flow control credit (a *mark*) until the messages that are now waiting for this
+  /// key have left the queue. Then it destroys the mark, which grants the credit.
   void queue_mark(std::string_view key, std::unique_ptr<actor_kernel::envelope> mark);
-  /// Like `flush`, but only for the guests' messages at the front of one key's queue. They are already encoded, so no
-  /// user code runs.
+  /// Sends the guests' messages at the front of one key's queue, if possible. They are already encoded, so no user code
+  /// runs.
   void flush_key(std::string_view key);
   /// Turns backpressure for guests on (the default) or off. With it, their messages wait here until the remote actor
   /// has room, so that a guest cannot flood another node.
@@ -106,18 +106,20 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   void set_refusal(refusal wanted);
   /// Asks the actors of `slots` to stop, and returns those of `slots` that have no actor left.
   [[nodiscard]] slot_set vacate(const slot_set& slots);
-  /// Rebuilds the list of kept keys, whose actors stay on this node to finish their work although their slots move. The
-  /// new list has the earlier keys that are still needed. It also has the keys of the running actors in the `stopping`
-  /// slots, for as many slots as fit within `count_max` keys. Afterwards only the listed keys of those slots count as
-  /// leaving.
+  /// Rebuilds and returns the list of *kept keys*, whose actors stay on this node to finish their work while their
+  /// slots move on. The new list has:
+  /// - the keys from the old list that are still needed;
+  /// - the keys of the running actors in the `stopping` slots, for as many slots as fit within `count_max` keys.
+  ///
+  /// Afterwards, `route_table::is_leaving` is false for the other keys of those slots.
   [[nodiscard]] kept_keys review_kept(const slot_set& stopping, std::size_t count_max);
   void stop_stalled(const actor_kernel::stop_schedule& times);
   /// True if the singleton should start here: its slot is local, and it runs neither here nor on its previous host.
   [[nodiscard]] bool lacks_singleton() const;
   /// Starts the singleton. Returns the new actor, or null if the singleton may not run on this node.
   [[nodiscard]] any_ref start_singleton();
-  /// Removes an actor that has ended, and moves its unhandled messages to its backlog. Returns true if the actor had
-  /// failed to start.
+  /// Removes an actor that has ended, and moves its unhandled messages to a backlog for the key's next actor. Returns
+  /// true if the actor had failed to start.
   bool handle_ended(const actor_ended& notice);
   void stop_idle();
   /// Sends the waiting messages that have a route now, and turns those that have waited too long into dead letters.
@@ -134,10 +136,11 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
     std::uint64_t sender{0};  ///< the sending actor's incarnation, `other_nodes`, or 0 outside any actor
     bool was_local{false};    ///< the message was meant for a local actor when it was queued
     std::optional<dead_letter_reason> failure{};  ///< set if the message left the queue without being sent
-    /// True if the queue's limits do not apply, because the message is part of a backlog or counts against a guest's
-    /// quota.
+    /// True if the queue's limits do not apply, because an actor left the message unhandled in a handoff, or because it
+    /// counts against a guest's quota instead.
     bool is_exempt{false};
-    std::vector<std::unique_ptr<actor_kernel::envelope>> marks{};  ///< guests' flow control marks; see `queue_mark`
+    /// guests' requests for flow control credit, granted when this message leaves the queue.
+    std::vector<std::unique_ptr<actor_kernel::envelope>> marks{};
   };
   using message_queue = std::list<waiting_message>;
 
@@ -154,15 +157,16 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
     actor_address recipient;               ///< reused for each message to another node, to save allocations
     std::unique_ptr<local_actors> actors;  ///< null before `host` and after `close`
     std::map<std::string, message_queue, std::less<>> waiting;
-    /// The backlogs that this node is sending or receiving. An empty backlog means that the key's actor must not start
-    /// here again.
+    /// For each key in a handoff, the unhandled messages that this node is sending or receiving. An entry without
+    /// messages means that the key's actor must not start here again.
     std::map<std::string, backlog, std::less<>> backlogs;
-    std::size_t exempt_count{0};  ///< the messages in `backlogs`, and the exempt ones in `waiting`
+    /// The number of messages in `backlogs` and `waiting` that do not count towards the limits.
+    std::size_t exempt_count{0};
     std::size_t waiting_count{0};
     std::size_t waiting_bytes{0};
     std::uint64_t slots_gained{0};
     std::uint64_t slots_lost{0};
-    std::optional<slot_set> told_slots;  ///< see `take_told_slots`
+    std::optional<slot_set> told_slots;  ///< the slots to which a tell was sent since the last `take_told_slots`
     refusal refuses{refusal::none};
     bool paces_guests{true};
     bool is_closed{false};
@@ -185,8 +189,8 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   using attempt = std::optional<actor_kernel::tell_outcome>;
   [[nodiscard]] static attempt deliver(state& locked, const key_endpoint& to, erased_message_ptr& item,
                                        local_actors::tenure stay);
-  /// Delivers a message to an actor that is being handed off. If the actor has left a backlog, appends the message to
-  /// it instead.
+  /// Delivers a message to an actor that is being handed off. If the actor has already stopped and left unhandled
+  /// messages, appends the message to those instead.
   [[nodiscard]] static attempt deliver_to_leaving(state& locked, key_endpoint& to, erased_message_ptr& item,
                                                   const bytes& encoded);
   [[nodiscard]] attempt send_to_node(state& locked, const actor_node& node, std::string_view key, erased_message& item,
@@ -198,8 +202,8 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   [[nodiscard]] bool try_finish_first(state& locked, message_queue& queue, message_queue& finished) const;
   /// Sends or expires the messages of `queue` that need not wait any more. Moves them to `finished`.
   void flush_queue(state& locked, message_queue& queue, message_queue& finished) const;
-  /// Like `flush_queue`, for a key whose actor is still finishing its work on its old host. Sends only the asks that
-  /// this actor needs, and their senders' earlier messages.
+  /// Sends waiting messages to an actor that is still finishing its work on its old host. It sends only the asks that
+  /// this work may depend on, and their senders' earlier messages.
   void flush_needed(state& locked, const keeper& host, message_queue& queue, message_queue& finished) const;
   [[nodiscard]] static bool is_needed(const keeper& host, const waiting_message& entry) noexcept;
   static void finish(state& locked, message_queue& queue, message_queue::iterator done,
@@ -208,9 +212,10 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   // The next four functions are defined in backlogs.cpp.
   static void add_to_backlog(state& locked, key_endpoint& to, erased_message_ptr item, bytes encoded);
   void send_backlogs(state& locked, message_queue& finished) const;
-  /// Moves each backlog that is no longer being transferred to the front of its key's waiting messages.
+  /// Moves each backlog (the messages that an actor left unhandled) to the front of its key's queue, unless the backlog
+  /// is still being transferred between nodes.
   void settle_backlogs(state& locked) const;
-  /// Appends to `keys` each key in `slots` whose backlog this node has yet to send.
+  /// Appends to `keys` each key in `slots` whose unhandled messages this node has yet to send to the next host.
   static void list_backlogs(const state& locked, const slot_set& slots, std::vector<kept_key>& keys);
 
   /// Turns the failed messages in `finished` into dead letters. Call it without the lock.
@@ -221,7 +226,7 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   /// For each slot, a lock-free hint whether the slot is local. It saves one lock acquisition when a message goes to
   /// another node.
   std::array<std::atomic<bool>, slots_max> may_be_local_{};
-  std::atomic<bool> has_guest_traffic_{true};  // while true, `try_deliver` skips its check for guests
+  std::atomic<bool> has_guest_traffic_{true};  // a guest's message has arrived since the last `take_guest_traffic`
 };
 
 }  // namespace muster::placement

@@ -20,7 +20,7 @@ namespace muster::placement {
 /// user's object. The `dispatcher` relies on this: it fills mailboxes under a lock, where no user code may run.
 class erased_message : public actor_kernel::envelope {
  public:
-  /// A pointer to an instantiation of `deliver_as`.
+  /// A function that restores a message's type and passes it to the receiving actor; see `deliver_as`.
   using deliver_function = void (*)(erased_message& item, actor_kernel::cell& receiver);
 
   /// False if the message can go only to an actor of this node.
@@ -82,7 +82,7 @@ class typed_message final : public erased_message {
   [[nodiscard]] const actor_kernel::message_type* type() const noexcept override { return &actor_kernel::type_of<T>; }
   [[nodiscard]] bool is_sendable() const noexcept override { return sendable<T>; }
   void write(byte_writer& into) override {
-    refs_.clear();  // the message may have been encoded before
+    refs_.clear();  // discard the refs that an earlier encoding of this message has collected
     const message::unsent_refs_scope scope{refs_};
     if constexpr (sendable<T>) message::content_codec<T>::write(content_, into);
   }

@@ -51,7 +51,7 @@ std::set<actor_node> dispatcher::release_guests(const std::set<actor_node>& gues
                 owner != nullptr ? send_to_node(locked, *owner, key, *entry->item, entry->encoded) : attempt{}) {
           finish(locked, queue, entry, *outcome, finished);
         } else {
-          owner = nullptr;  // no later message may overtake this one
+          owner = nullptr;  // stop sending for this key, so that no later message overtakes this unsent one
           released.erase(*sender);
         }
       }

@@ -10,8 +10,8 @@
 namespace muster::placement {
 namespace {
 
-/// Only a proxy can distinguish a dead host from an unreachable one. After this long without a proxy, all unreachable
-/// hosts count as dead.
+/// After this long without a proxy, a guest treats all unreachable hosts as dead. It needs a timeout because only a
+/// proxy can distinguish a dead host from an unreachable one.
 constexpr std::chrono::milliseconds proxy_timeout{500};
 
 }  // namespace
@@ -116,8 +116,8 @@ void guest_region::drop_proxy(context& self) {
   dispatcher_->set_routes({});
   const slot_set told = dispatcher_->take_told_slots();
   if (std::exchange(attachment_, attachment::none) == attachment::refused) return;
-  // A leaving guest with nothing to confirm or send need not detach: the proxy watches this actor, and notices when it
-  // stops.
+  // Skip the request to detach if this guest is leaving, and has no unconfirmed tells or waiting messages. The proxy
+  // watches this actor, and notices when it stops.
   if (departure_.guard && told.none() && dispatcher_->waiting_count() == 0) return;
   detaching_.emplace(member, told);
   send_request(member, /*detaches=*/true);

@@ -50,11 +50,13 @@ class guest_region final : public actor<guest_region_message> {
   void handle(context& self, const cluster::path_answer& answer);
   void handle(context& self, proxy_status& received);
   void handle(context& self, guest_retry);
-  /// Asks the gateway, or all other members, whether they have this region and so can be the proxy.
+  /// Asks the gateway, or all other members, whether they use this singleton or kind of entities, and so can be this
+  /// guest's proxy.
   void ask(const context& self, circle asked) const;
   void send_request(const actor_node& member, bool detaches) const;
   void drop_proxy(context& self);
-  /// Stops waiting for a former proxy. If this guest sent tells to any of the `lossy` slots, records one dead letter.
+  /// Stops waiting for a former proxy's confirmation. `lossy` are the slots for which tells may have been lost. If this
+  /// guest sent tells to any of them, one dead letter is recorded.
   void end_detaching(const actor_node& member, const slot_set& lossy);
   void advance_departure(context& self);
   void fail_stranded_asks();
@@ -64,10 +66,10 @@ class guest_region final : public actor<guest_region_message> {
   const std::shared_ptr<dispatcher> dispatcher_;
   const region_setup& setup_{dispatcher_->setup()};
   std::shared_ptr<const cluster::member_snapshot> members_{std::make_shared<cluster::member_snapshot>()};
-  any_ref proxy_;  // null if there is no proxy; terminates when that member begins to leave
+  any_ref proxy_;  // the proxy's `region_actor`, or null; it is reported as terminated when the proxy begins to leave
   attachment attachment_{attachment::none};
-  /// The former proxies, each with the slots to which tells were sent through it. Unlike an ask, a tell could be lost
-  /// unnoticed.
+  /// The former proxies that have yet to confirm delivery, each with the slots to which tells were sent through it.
+  /// Only tells are tracked, because a lost ask is noticed anyway.
   std::map<actor_node, slot_set> detaching_;
   proxy_status status_;  // the latest status from a proxy
   stranded_asks stranded_;

@@ -14,14 +14,14 @@ struct kept_key {
   static constexpr std::size_t encoded_bytes = 5;
 
   key_hash hash{0};
-  /// The actor still serves asks with at least this `request_record::depth`, because its own work may be waiting for
-  /// them. 0 means that it serves none.
+  /// The minimum nesting depth (`request_record::depth`) of the asks that the actor still serves, because its own work
+  /// may be waiting for them. 0 means that it serves no asks.
   std::uint8_t needed_depth{0};
 
   friend bool operator==(const kept_key&, const kept_key&) = default;
 };
 
-/// A list of kept keys, sorted by hash and without duplicates.
+/// The keys whose actors are still finishing their work on a node, sorted by hash and without duplicates.
 using kept_keys = std::vector<kept_key>;
 
 /// Sorts the keys by hash and removes duplicates. Among duplicates, it keeps the key whose `needed_depth` admits the

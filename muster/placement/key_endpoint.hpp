@@ -83,7 +83,8 @@ class key_endpoint final : public actor_kernel::endpoint, public cluster::forwar
  private:
   [[nodiscard]] actor_kernel::tell_outcome send(erased_message_ptr& item, actor_kernel::on_refusal refusal_mode);
 
-  /// Handles a failed send, and returns the outcome for the sender: `accepted` if the ask was already failed here.
+  /// Handles a failed send, and returns the outcome for the sender. If this function fails the ask itself, it returns
+  /// `accepted`, so that the failure is not reported twice.
   [[nodiscard]] actor_kernel::tell_outcome report(actor_kernel::tell_outcome outcome,
                                                   const actor_kernel::envelope& item,
                                                   actor_kernel::on_refusal refusal_mode);

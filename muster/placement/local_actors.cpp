@@ -95,7 +95,7 @@ actor_kernel::endpoint_ptr local_actors::find(const key_endpoint& to) const {
 local_actors::remains local_actors::handle_ended(const actor_ended& notice) {
   auto& actors = by_slot_[slot_of(setup_.kind, notice.key)];
   const auto found = actors.find(notice.key);
-  // An actor that could not start also sends `actor_ended`, but it has no entry here.
+  // Ignore the notice if the actor has no entry here, as is the case for an actor that could not start.
   if (found == actors.end() || found->second.actor->incarnation() != notice.incarnation) return {};
   remains out{found->second.actor->life().cycle().act == actor_kernel::last_act::failed_start,
               found->second.rules.take_leftovers()};

@@ -39,10 +39,10 @@ class local_actors {
 
   /// Sets the function that passes `item` to the actor's handler. Call it before `deliver`.
   void prepare(erased_message& item) const noexcept { item.set_deliver_function(factory_.deliver); }
-  /// Passes the message to the actor for `to.key()`. An entity that is not running is started first, and so is
-  /// a singleton that `leaves`. The actor owns `item` if the outcome is `accepted`. Returns nullopt if the caller
-  /// should keep the message and try again later: there is no valid lease, the singleton has not started, or the key's
-  /// actor is stopping.
+  /// Passes the message to the actor for `to.key()`. An entity that is not running is started first, and so is a
+  /// singleton that is being handed off (`tenure::leaves`). The actor owns `item` if the outcome is `accepted`. Returns
+  /// nullopt if the caller should keep the message and try again later: there is no valid lease, the singleton has not
+  /// started, or the key's actor is stopping.
   [[nodiscard]] std::optional<actor_kernel::tell_outcome> deliver(const key_endpoint& to, actor_kernel::envelope& item,
                                                                   tenure stay);
   /// Starts an actor for the key. Returns the new actor, or null if the key already has an actor or no actor can start
@@ -68,7 +68,7 @@ class local_actors {
   [[nodiscard]] bool has_lease() const;
   [[nodiscard]] std::size_t size() const noexcept { return size_; }
   [[nodiscard]] std::size_t size_of(std::size_t slot) const noexcept { return by_slot_[slot].size(); }
-  /// The sum of `residence::lost_coroutines` of the actors that have ended.
+  /// The total number of coroutines that were cancelled because their actors had to stop.
   [[nodiscard]] std::uint64_t lost_coroutines() const noexcept { return lost_coroutines_; }
 
  private:
@@ -84,7 +84,8 @@ class local_actors {
 
   [[nodiscard]] bool is_too_late_to_start(const actor_kernel::envelope& item) const;
   [[nodiscard]] residence::stage leaving_stage(std::size_t slot) const;
-  /// True during the first 80% of `handover_timeout`, in which actors still serve the asks that their coroutines need.
+  /// True during the first 80% of the slot's `handover_timeout`. During that time, its actors still serve the asks that
+  /// their coroutines may be waiting for.
   [[nodiscard]] bool has_time(std::size_t slot) const;
   void advance_leaving(std::size_t slot);
 

@@ -23,7 +23,8 @@ void ownership::handle_members(const cluster::member_snapshot& snapshot, const s
     if (member.node == self_) continue;
     peers_.emplace(member.node, former_peers[member.node]).first->second.is_reachable = member.is_reachable;
   }
-  // The possible owners are not hashed, because members that cannot read the arbiter must compute the same hash.
+  // Add the nodes that the arbiter lists as peers. Leave them out of `members_hash_`, because members that cannot read
+  // the arbiter must compute the same hash.
   for (const actor_node& node : possible_owners) {
     if (!peers_.contains(node)) peers_.emplace(node, former_peers[node]).first->second.is_reachable = false;
   }
@@ -56,8 +57,8 @@ void ownership::handle_status(const status& received) {
   sender.confirmed = received.confirmed;
   sender.announced = received.announced;
   sender.kept_slots = slots_of(received.announced.kept);
-  // If `confirmed` is 0, the sender does not know this node's status. Either the sender has just started, or it dropped
-  // this node from its peers for a while and forgot the status.
+  // Also send this node's status if the sender does not know it (`confirmed` is 0). Either the sender has just started,
+  // or it dropped this node from its peers for a while and forgot the status.
   sender.needs_status = sender.needs_status || received.wants_answer || received.confirmed == 0;
 }
 
@@ -112,7 +113,8 @@ bool ownership::is_host() const {
 
 void ownership::try_admit() {
   if (is_admitted_ || !has_lease_ || !has_enough_members() || !is_confirmed_by_all(version_)) return;
-  // All peers must see the same members. A new node may not know all members yet, and an unknown member may own a slot.
+  // Allow this node to host only if all peers see the same members as it does. Otherwise a member that it does not know
+  // yet may own a slot.
   is_admitted_ = std::ranges::all_of(peers_, [&](const auto& entry) {
     return entry.second.is_absent || entry.second.announced.members_hash == members_hash_;
   });
@@ -152,7 +154,8 @@ void ownership::close_slots(const slot_set& desired, const slot_set& contested) 
   // node has claimed it. All peers must also be reachable, because the claiming node needs their confirmation before it
   // can open the slot.
   slot_set to_close = open_ & ~desired;
-  // A leaving node also keeps its slots open, because other leaving nodes may still need its actors.
+  // A leaving node likewise keeps a slot open until a peer claims it, because other leaving nodes may still need the
+  // slot's actors.
   if (is_host() || (awaits_successor_ && (contested.any() || is_needed_by_peers()))) {
     to_close &= are_all_reachable() ? contested : slot_set{};
   }
@@ -160,8 +163,8 @@ void ownership::close_slots(const slot_set& desired, const slot_set& contested) 
     open_ |= closing_ & ~contested;
     closing_ &= contested;
   }
-  // Do not close a slot that still has a kept key on any node. The messages that wait for that key must be delivered
-  // before the slot moves again.
+  // Do not close a slot while one of its actors is still finishing its work on an earlier host. The messages that wait
+  // for that actor must be delivered before the slot moves again.
   to_close &= ~kept_slots_;
   for (const auto& [node, other] : peers_) to_close &= ~other.kept_slots;
   if (to_close.any()) close_version_ = version_ + 1;
@@ -176,8 +179,8 @@ void ownership::close_slots(const slot_set& desired, const slot_set& contested) 
 }
 
 void ownership::advance_slots() {
-  // Yield a slot only after the peers have confirmed its kept keys. A peer that learned of the next owner first could
-  // send one key's messages along two routes.
+  // Release a slot only after the peers have confirmed which of its actors remain here. Otherwise a peer could send one
+  // actor's messages first to the next owner and then to this node, which could reorder them.
   yielded_ = kept_slots_ & ~stopping_ & (may_change_kept() ? kept_slots_ : yielded_);
   const slot_set desired = is_host() ? share_ : slot_set{};
   slot_set contested;
@@ -224,9 +227,9 @@ std::vector<std::string> ownership::awaited_peers() const {
 }
 
 kept_keys ownership::kept_for_routing(const peer& keeper) const {
-  // Do not treat the keys in `early_slots` as kept. This node may already have sent their messages to the slot's new
-  // owner, and must keep using that route to preserve their order. The new owner forwards the messages that a kept
-  // actor needs.
+  // For the keys in `early_slots`, keep routing through the slot's new owner, although their actors are still finishing
+  // on the old host. This node may already have used that route, and changing it could reorder messages. The new owner
+  // forwards the messages that those actors need.
   const slot_set through_owner = keeper.early_slots & ~(open_ | closing_);
   kept_keys keys = keeper.announced.kept;
   std::erase_if(keys, [&](const kept_key& key) { return through_owner[slot_of(key.hash)]; });

@@ -45,8 +45,8 @@ class ownership {
   /// Sets another minimum number of members that this node must see before it may become a host. Unlike
   /// `set_members_min`, this minimum applies only while no peer is a host yet.
   void set_first_host_members_min(std::size_t count) noexcept { first_host_members_min_ = count; }
-  /// Call it when other nodes may have formed a second cluster unnoticed. This node must then be admitted anew, and the
-  /// minimum from `set_first_host_members_min` applies again.
+  /// Makes this node qualify as a host again, including the minimum from `set_first_host_members_min`. Call it when
+  /// other nodes may have formed a second cluster unnoticed.
   void suspect_second_cluster() noexcept { waives_first_host_min_ = is_admitted_ = false; }
   /// Updates the peers from the member list. `possible_owners` are the nodes that an arbiter lists. They count as peers
   /// even if they are silenced or are not members.
@@ -55,17 +55,18 @@ class ownership {
   /// Call it when this node's lease, its right to run actors, ends or is replaced. The node loses all its slots.
   void handle_lease(bool has_new_lease);
   void set_offer(offer wanted) noexcept { offer_ = wanted; }
-  /// For a leaving node: while this is set, a slot's actors stop only when a peer has claimed the slot.
+  /// Sets whether this leaving node keeps each slot's actors running until a peer has claimed the slot.
   void set_awaits_successor(bool awaits_successor) noexcept { awaits_successor_ = awaits_successor; }
-  /// For a leaving node: while this is set and no host is left, the node claims all unclaimed slots.
+  /// Sets whether this leaving node claims all unclaimed slots when no host is left.
   void set_stands_in(bool stands_in) noexcept { stands_in_ = stands_in; }
   void set_needs_actors(bool needs_actors) noexcept { needs_actors_ = needs_actors; }
   void handle_status(const status& received);
-  /// Records that the member `node` does not have this region, and therefore claims nothing.
+  /// Records that the member `node` does not use this singleton or kind of entities, and therefore claims no slots.
   void handle_absent(const actor_node& node);
   /// Call it when all actors of these stopping slots have ended. The slots become free.
   void handle_stopped(const slot_set& slots) noexcept { stopping_ &= ~slots; }
-  /// Records that only these keys still have actors in their slots. Call it only if `may_change_kept`.
+  /// Records the keys whose actors are still finishing their work here; all other actors of their slots have stopped.
+  /// Call it only if `may_change_kept` is true.
   void handle_kept(kept_keys keys);
   /// Makes the next `poll_effects` send this node's `status` to the peers that have not confirmed it.
   void handle_retry();
@@ -85,13 +86,14 @@ class ownership {
   [[nodiscard]] bool is_confirmed_by_reachable(std::uint64_t version) const;
   /// True if all reachable peers have confirmed this node's status.
   [[nodiscard]] bool is_confirmed() const { return is_confirmed_by_reachable(version_); }
-  /// True if the list of kept keys may change again, because all reachable peers have confirmed the current list. Any
-  /// messages that they sent because of an earlier list have then arrived.
+  /// True if all reachable peers have confirmed the list of kept keys (those whose actors are still finishing here).
+  /// The list may then change again, because all messages that the peers routed by an earlier list have arrived.
   [[nodiscard]] bool may_change_kept() const { return is_confirmed_by_reachable(kept_version_); }
   [[nodiscard]] bool has_lingering_actors() const noexcept { return stopping_.any() || !kept_.empty(); }
   [[nodiscard]] bool has_local_slots() const noexcept { return (open_ | closing_).any(); }
   [[nodiscard]] bool has_claiming_peers() const;
-  /// True if a reachable peer is leaving and has unfinished work that may need the actors.
+  /// True if a reachable peer is leaving and has unfinished work that may still send to this singleton or these
+  /// entities.
   [[nodiscard]] bool is_needed_by_peers() const;
   /// The names of the members whose answer this node needs before it can become a host or open a slot.
   [[nodiscard]] std::vector<std::string> awaited_peers() const;
@@ -105,14 +107,14 @@ class ownership {
  private:
   struct peer {
     bool is_reachable{true};
-    bool is_absent{false};       ///< the peer does not have this region (see `handle_absent`)
+    bool is_absent{false};       ///< the peer does not use this singleton or kind of entities
     bool needs_status{true};     ///< the next `poll_effects` sends it a status
     std::uint64_t version{0};    ///< the version of `announced`; 0 before the peer's first status
     std::uint64_t confirmed{0};  ///< the latest version of this node's status that the peer has confirmed
     announcement announced{};
-    slot_set kept_slots{};  ///< the slots of `announced.kept`
-    /// The slots that the peer had already yielded (released, except for its kept keys) in the first status that this
-    /// node got from it. This node may already have sent messages to the next owner of these slots.
+    slot_set kept_slots{};  ///< the slots in which some actors are still finishing their work on the peer
+    /// The slots that the peer had already released, except for some unfinished actors, when this node first heard from
+    /// it. They are tracked because this node may already have sent those actors' messages to the slots' next owner.
     slot_set early_slots{};
 
     [[nodiscard]] slot_set contested() const noexcept { return announced.claimed & ~announced.yielded; }
@@ -137,11 +139,13 @@ class ownership {
   const layout kind_;
   std::size_t members_min_{0};
   std::size_t first_host_members_min_{0};
-  bool was_admitted_{false};  // `is_admitted_` has been true before, so `members_min_` does not apply
-  // True if `first_host_members_min_` no longer applies. An admission sets it, and `suspect_second_cluster` clears it.
+  bool was_admitted_{false};  // this node has been allowed to host before, so `members_min_` no longer applies
+  // True if `first_host_members_min_` no longer applies. It is set when this node is allowed to host, and cleared by
+  // `suspect_second_cluster`.
   bool waives_first_host_min_{false};
   actor_node self_;
-  // The other members that are not silenced, and the nodes that the arbiter lists as possible owners.
+  // The nodes that must confirm this node's claims: the other members, except those assumed to have stopped their
+  // actors, and the nodes that the arbiter lists as possible owners.
   std::map<actor_node, peer> peers_;
   std::uint64_t members_hash_{0};
   bool has_lease_{false};
@@ -160,10 +164,11 @@ class ownership {
   slot_set stopping_;
   kept_keys kept_;
   slot_set kept_slots_;
-  slot_set yielded_;                // the subset of `kept_slots_` whose kept keys all reachable peers have confirmed
-  std::uint64_t claim_version_{0};  // the `version_` that first announces the slots last added to `claiming_`
-  std::uint64_t close_version_{0};  // the `version_` that first announces the slots last added to `closing_`
-  std::uint64_t kept_version_{0};   // the `version_` that first announces the current `kept_`
+  // The slots of `kept_slots_` that another node may take, because all reachable peers know which actors remain here.
+  slot_set yielded_;
+  std::uint64_t claim_version_{0};  // the version of the status that announced the latest addition to `claiming_`
+  std::uint64_t close_version_{0};  // the version of the status that announced the latest addition to `closing_`
+  std::uint64_t kept_version_{0};   // the version of the status that announced the latest change to `kept_`
 
   announcement announced_;
   std::uint64_t version_{1};  // the version of this node's status

@@ -12,7 +12,8 @@
 
 namespace muster::placement {
 
-/// Tracks the guests that send through this member's region. It does no I/O. Internal to this folder.
+/// Tracks the guests that use this member as their proxy for one singleton or one kind of entities. It does no I/O.
+/// Internal to this folder.
 ///
 ///     attaching -> attached -> detaching -> confirming -> (forgotten)
 ///
@@ -25,7 +26,8 @@ class proxy {
   void handle_news(const cluster::tenant_news& update);
   void handle_lost_tell(std::size_t slot) { newly_lossy_.set(slot); }
 
-  /// Call this with the detaching guests that have no message left here. Returns true if `core` has a new status.
+  /// Starts confirming the delivery for the `released` guests, which are detaching and have no message left on this
+  /// node. Returns true if `core` now has a new status to send to the peers.
   [[nodiscard]] bool detach(const std::set<actor_node>& released, ownership& core);
   /// Returns the statuses to send, each with the guest that receives it.
   [[nodiscard]] std::vector<std::pair<actor_node, proxy_status>> poll_effects(const ownership& core);
@@ -38,7 +40,8 @@ class proxy {
   enum class stage : std::uint8_t { attaching, attached, detaching, confirming };
   struct guest_state {
     stage current{stage::attaching};
-    std::uint64_t version{0};  ///< the status version that the peers must confirm
+    /// The guest is detached once the peers have confirmed this version of the node's status.
+    std::uint64_t version{0};
     slot_set lossy{};
   };
 

@@ -7,7 +7,8 @@
 #include "muster/message/codec.hpp"
 #include "muster/placement/slots.hpp"
 
-/// The messages between the regions of a guest and of its proxy (docs/internals/protocols/guests.md).
+/// The messages between a guest and its proxy for a singleton or a kind of entities
+/// (docs/internals/protocols/guests.md).
 namespace muster::placement {
 
 /// Attaches a guest to a proxy, or detaches it.
@@ -21,7 +22,7 @@ struct proxy_request {
   friend bool operator==(const proxy_request&, const proxy_request&) = default;
 };
 
-/// A proxy sends this to its guests when they attach, and at each change.
+/// The state that a proxy reports to a guest when the guest attaches, and whenever that state changes.
 struct proxy_status {
   static constexpr std::string_view message_name = "muster.proxy.status";
   static constexpr bool skips_dead_letter = true;

@@ -33,8 +33,8 @@ class region {
   region(actor_system& system, const std::shared_ptr<cluster::node>& cluster_node, layout kind, std::string_view name,
          placement_options options, key_endpoint::accepted_types types);
 
-  /// Returns the constructor's `types` for refs that take T, and each alternative if T is a variant. Also registers
-  /// their decoders.
+  /// Returns the constructor's `types` argument for refs that accept T or, if T is a variant, any of its alternatives.
+  /// Also registers the decoders for those types.
   template <typename T>
   [[nodiscard]] static key_endpoint::accepted_types acceptors_for() noexcept {
     message::require_sendable<T>();

@@ -22,7 +22,7 @@ constexpr std::chrono::milliseconds retry_interval{200};
 constexpr std::chrono::seconds restart_interval{1};
 constexpr std::size_t failed_starts_max = 3;
 constexpr duration stall_warning_delay = 25 * retry_interval;
-/// How often the list of kept keys is rebuilt during a handoff. Most actors stop within this time. The keys of slower
+/// How often a handoff checks which actors are still running. Most actors stop within this time. The keys of slower
 /// actors stay on this node, so that the rest of their slots can move.
 constexpr std::chrono::milliseconds review_interval{10};
 /// How long a leaving member waits for unresponsive guests that use it as their proxy.
@@ -87,7 +87,7 @@ void region_actor::handle(context& self, cluster::tenant_news& update) {
     core_.handle_lease(lease_ != nullptr);
     dispatcher_->set_lease(lease_);
   }
-  // The kept keys may use a quarter of the maximum message size.
+  // Limit the list of kept keys (whose actors are still finishing here) to a quarter of the maximum message size.
   kept_count_max_ = update.message_bytes_max / 4 / kept_key::encoded_bytes;
   if (update.leave_guard && departure_ == departure::none) {
     departure_ = departure::awaits_guests;
@@ -97,7 +97,7 @@ void region_actor::handle(context& self, cluster::tenant_news& update) {
     dispatcher_->take_guest_traffic();
     self.after(guests_timeout, region_timer::guests_wait);
   }
-  // The node has left. Reset the stage, because the actor system may join a cluster again.
+  // Once the node has left, reset `departure_`, because the actor system may join a cluster again.
   if (update.members->phase == cluster::phase::ended) departure_ = departure::none;
   dispatcher_->set_paces_guests(departure_ == departure::none);
 }
@@ -310,7 +310,8 @@ bool region_actor::serve_guests(context& self) {
   for (auto& [guest, news] : proxy_.poll_effects(core_)) {
     const auto receiver = region_of_guest(setup_, guest);
     if (news.is_detached) self.unwatch(receiver);
-    (void)receiver.try_tell(std::move(news));  // if this is lost, the guest repeats its request to detach
+    // Ignore a failure, because a guest without an answer repeats its request to detach.
+    (void)receiver.try_tell(std::move(news));
   }
   return has_new_status;
 }
@@ -398,8 +399,8 @@ bool region_actor::has_handed_over(instant now) const {
   if (has_factory_ && is_gathering() && members_->phase == cluster::phase::joined && !core_.has_other_hosts()) {
     return false;
   }
-  // If another node can take over the actors, the messages that wait on this node must be sent before this node leaves.
-  // A node that has just started may not have heard of that node yet.
+  // Before leaving, send the waiting messages if another host may exist. Assume that one may exist while this node has
+  // only just started, because it may not have heard of all hosts yet.
   const bool may_have_host = core_.has_other_hosts() || is_gathering() || !core_.is_confirmed() ||
                              (now < handover_.hosts_until && members_->members.size() > 1);
   const bool has_sent_all = dispatcher_->waiting_count() == 0 || !may_have_host;

@@ -26,7 +26,7 @@ enum class region_timer : std::uint8_t {
   peers_wait,
 };
 
-/// The node has finished the work that might have needed the region's actors.
+/// Reports that this leaving node has finished all work that might still have sent to the singleton or the entities.
 struct node_settled {
   static constexpr bool skips_dead_letter = true;
 };
@@ -73,12 +73,13 @@ class region_actor final : public actor<region_message> {
   void begin_settling(context& self);
   void begin_handover(context& self);
   void advance_departure(context& self);
-  /// Rebuilds the list of kept keys if that is due, and otherwise schedules it if necessary. Returns true if `core_`
-  /// has got a new list.
+  /// Rebuilds the list of keys whose actors are still finishing their work here, or schedules that if it is not due
+  /// yet. Returns true if `core_` was given a new list.
   bool review_kept(context& self, const slot_set& stopping);
   void warn_of_destroyed_coroutines(context& self);
   void warn_if_stalled(context& self);
-  /// Why this node cannot run the actors, although it was asked to or messages wait for them; empty if it can.
+  /// Explains why this node cannot run the singleton or the entities. Empty if it can, or if it is not a host and no
+  /// messages are waiting.
   [[nodiscard]] std::string obstacle() const;
   void warn_of_obstacle(context& self);
   void start_singleton(context& self);
@@ -96,13 +97,14 @@ class region_actor final : public actor<region_message> {
   /// The deadlines for the handoff of a leaving node.
   struct handover_limit {
     timer_id timer;
-    instant hosts_until{};     ///< until then, a node that started together with this one may still become a host
-    instant guests_until{};    ///< the end of the wait for guests that are still sending
-    instant backlogs_until{};  ///< backlogs are sent until then, even after `handover_timeout`
+    instant hosts_until{};   ///< until this time, assume that a node that started with this one may yet become a host
+    instant guests_until{};  ///< the end of the wait for guests that are still sending
+    /// The deadline for sending unhandled messages to the next host; it may be after `handover_timeout`.
+    instant backlogs_until{};
   };
 
   struct obstacle_report {
-    std::string of_node;  ///< the part of `obstacle` that follows from the last `tenant_news`
+    std::string of_node;  ///< why the cluster node's state prevents hosting; empty if it does not
     std::string last_logged;
     duration lasted{0};
   };
@@ -114,7 +116,7 @@ class region_actor final : public actor<region_message> {
   proxy proxy_;
   std::shared_ptr<const actor_kernel::lease> lease_;  // this node's time-limited permission to run the actors, or null
   std::function<void(const any_ref&)> on_singleton_start_;
-  std::function<void()> request_lease_;  // from the last `tenant_news`, if this node reaches enough members
+  std::function<void()> request_lease_;  // requests a lease from the arbiter; null while too few members are reachable
   duration stalled_for_{0};
   obstacle_report obstacle_;
   std::size_t failed_starts_{0};  // the singleton's consecutive failures to start
@@ -122,13 +124,15 @@ class region_actor final : public actor<region_message> {
   // host again when this time has passed and no other host is left.
   std::optional<instant> hosting_paused_until_;
   std::shared_ptr<const cluster::member_snapshot> members_;  // null before the first `tenant_news`
-  ownership::offer offer_{ownership::offer::always};         // applies only while this node is able to host
+  // The condition under which this node offers to host, if it is able to.
+  ownership::offer offer_{ownership::offer::always};
   bool has_quorum_{true};  // the number of reachable members exceeds half the number of seeds
   bool has_factory_{false};
   bool has_just_started_singleton_{false};
   departure departure_{departure::none};
-  std::optional<actor_kernel::stop_schedule> stop_times_;  // set from `departure::settles` on
-  review review_{review::none};                            // the state of the timer for `review_kept`
+  // The deadlines for stopping; set once this leaving node starts to wait for its unfinished work.
+  std::optional<actor_kernel::stop_schedule> stop_times_;
+  review review_{review::none};  // the state of the timer for `review_kept`
   std::size_t kept_count_max_{0};
   std::uint64_t reported_coroutines_{0};
   std::shared_ptr<void> leave_guard_;  // the node cannot leave the cluster while this is held

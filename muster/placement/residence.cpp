@@ -9,8 +9,8 @@
 namespace muster::placement {
 namespace {
 
-/// True if the message can follow the actor to its next host. It cannot if it is meant for one instance, or if this
-/// instance has just decoded it.
+/// True if the message can be forwarded to the actor's next host. That is not possible if it was addressed to this
+/// particular instance instead of to the key, or if this instance has just decoded it.
 bool can_follow(const actor_kernel::envelope& item) {
   return item.outlives_instance && (item.is_encoded || dynamic_cast<const erased_message*>(&item) != nullptr);
 }
@@ -49,17 +49,17 @@ bool residence::is_needed(const actor_kernel::request_record* request) const noe
 
 void residence::handle_begun(actor_kernel::cell& actor) {
   served_generations_ = actor.instance().generation() + 1;
-  // Give the asks that this handler makes a depth above `needed_depth`, so that `needed_depth` rises as older
-  // coroutines finish. This matters because a message of low depth may be delivered ahead of a needed ask. If its asks
-  // had a low depth too, a steady stream of such messages would block the handoff forever.
+  // Give this handler's asks a nesting depth above `needed_depth`, the minimum depth that the actor still serves. That
+  // minimum then rises as older coroutines finish. Otherwise a steady stream of messages with a low depth, delivered
+  // ahead of the needed asks, would keep the minimum low and block the handoff forever.
   std::uint8_t& depth = actor.work().ask_depth;
   depth = std::max(depth, actor_kernel::deeper_than(needed_depth()));
 }
 
 void residence::handle_progress(actor_kernel::cell& actor) {
   if (!winds_down_ && current() < stage::hands_over) return;
-  // Only an actor that interleaves requests needs any asks. Other actors cannot handle an ask before their current
-  // coroutine has ended anyway.
+  // Keep serving asks during the handoff only if the actor interleaves requests. Any other actor cannot handle an ask
+  // before its current coroutine has ended anyway.
   const actor_kernel::coroutine_set* const open = actor.instance().used_coroutines();
   needed_depth_ = open != nullptr && open->interleaves() ? open->ask_depth_min() : 0;
 }

@@ -24,7 +24,7 @@ class residence final : public actor_kernel::tenure {
     stays,
     finishes,    ///< the actor handles all messages for its key, and stops when it has no work left
     moves,       ///< like `finishes`, but another host takes over any unhandled messages
-    hands_over,  ///< the actor handles only the asks that its coroutines may need, and the messages before those
+    hands_over,  ///< the actor handles only the asks that its coroutines may await, and the messages queued before them
     closes,      ///< the actor handles no more messages for its key
   };
 
@@ -34,8 +34,8 @@ class residence final : public actor_kernel::tenure {
 
   [[nodiscard]] stage current() const noexcept { return stage_.load(); }
   void advance(actor_kernel::cell& actor, stage next);
-  /// The minimum depth of the asks that the actor must still serve, because its coroutines may be waiting for them. 0
-  /// means none.
+  /// The minimum nesting depth of the asks that the actor must still serve, because its coroutines may be waiting for
+  /// them. 0 means none.
   [[nodiscard]] std::uint8_t needed_depth() const noexcept { return needed_depth_.load(std::memory_order_relaxed); }
   /// When the actor last began to handle a message for its key. Recorded only during a handoff.
   [[nodiscard]] instant last_begun_at() const noexcept { return last_begun_at_.load(std::memory_order_relaxed); }

@@ -12,7 +12,7 @@ namespace muster::placement {
 /// Other nodes, each with the slots (groups of actors) for which it currently accepts messages.
 using remote_slots = std::vector<std::pair<actor_node, slot_set>>;
 
-/// The assignment of one region's slots to nodes, as `ownership` has agreed it with the peers.
+/// Which node runs each slot of one singleton or one kind of entities, as agreed with the peers (see `ownership`).
 struct routes {
   slot_set local{};  ///< the slots whose messages are delivered on this node
   remote_slots remote{};
@@ -24,7 +24,8 @@ struct routes {
 /// Says where the messages for a key go. Not thread-safe: the `dispatcher` uses it under a lock.
 class route_table {
  public:
-  /// The node on which a key's actor finishes its work. Until then the key's messages wait on every node.
+  /// The old host on which an actor is finishing its work during a handoff. Meanwhile, other messages for the actor
+  /// wait on every node.
   struct keeper {
     const actor_node* node;  ///< null for this node
     std::uint8_t needed_depth;
@@ -34,10 +35,11 @@ class route_table {
   [[nodiscard]] bool has_successor() const noexcept { return current_.has_successor; }
   [[nodiscard]] const actor_node* remote_owner(std::size_t slot) const;
   [[nodiscard]] std::optional<keeper> keeper_of(key_hash hash) const;
-  /// True if the remote node `host` keeps the key or, for a key that is not kept, owns its slot.
+  /// True if the key's actor is on the remote node `host`. That is the node on which the actor is still finishing its
+  /// work, if any, and otherwise the owner of its slot.
   [[nodiscard]] bool is_at(key_hash hash, const actor_node& host) const;
-  /// True if the key's slot has closed here, but no other node can start an actor for the key yet. Messages that were
-  /// meant for this node's actor are then still delivered here. If they were forwarded to the next owner, later
+  /// True if this node is giving up the key's slot, but no other node can start an actor for the key yet. Messages that
+  /// were meant for this node's actor are then still delivered here. If they were forwarded to the next owner, later
   /// messages could overtake them.
   [[nodiscard]] bool is_leaving(key_hash hash) const;
   [[nodiscard]] const kept_keys& own_kept() const noexcept { return own_kept_; }
@@ -53,7 +55,7 @@ class route_table {
 
  private:
   routes current_;
-  slot_set vacating_;  // closed slots that may still have actors here
+  slot_set vacating_;  // the slots that this node is giving up, and that may still have actors here
   kept_keys own_kept_;
   slot_set own_kept_slots_;
 };

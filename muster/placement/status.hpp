@@ -13,13 +13,13 @@ namespace muster::placement {
 /// actors that always run on the same node (slots.hpp).
 struct announcement {
   bool is_host{false};  ///< the node is ready to run these actors
-  /// A hash of this node and of the peers that may still be serving. A node becomes a host only when the others report
-  /// the same hash, because a member that it does not know yet might own a slot.
+  /// A hash of the members that this node knows, except those assumed to have stopped their actors. A node becomes a
+  /// host only when the others report the same hash, because a member that it does not know yet might own a slot.
   std::uint64_t members_hash{0};
   slot_set claimed{};  ///< the node runs actors for these slots, or wants to
   slot_set open{};     ///< the node accepts messages for these slots
-  /// The node claims these slots only for its `kept` keys, so another node may open them. Nodes before 0.5.0 ignore
-  /// `yielded` and `kept`, and wait until the whole slot is free.
+  /// The slots that another node may take over, because this node claims them only for the unfinished actors in `kept`.
+  /// Nodes before 0.5.0 ignore `yielded` and `kept`, and wait until the whole slot is free.
   slot_set yielded{};
   kept_keys kept{};
   bool needs_actors{false};  ///< the node is leaving, and its unfinished work may still need these actors
@@ -30,8 +30,8 @@ struct announcement {
   friend bool operator==(const announcement&, const announcement&) = default;
 };
 
-/// The only message of the protocol (docs/internals/protocols/placement.md). It holds the sender's whole state, so a
-/// later status replaces a lost one.
+/// The only message of the placement protocol (docs/internals/protocols/placement.md). It holds the sender's whole
+/// state, so a later status replaces a lost one.
 struct status {
   static constexpr std::string_view message_name = "muster.placement.status";
   static constexpr bool skips_dead_letter = true;  // no dead letter is made if the receiver has stopped
@@ -51,8 +51,8 @@ void write_slots(slot_set slots, message::writer& into);
 
 }  // namespace muster::placement
 
-/// A status must not overtake earlier messages. When it confirms a closed slot, the owner concludes that all of the
-/// sender's messages for that slot have arrived.
+/// A status must not overtake earlier messages. A host that gives up a slot takes a peer's confirming status as proof
+/// that all of that peer's messages for the slot have arrived.
 template <>
 inline constexpr bool muster::actor_kernel::is_barrier_message<muster::placement::status> = true;
 

@@ -11,7 +11,7 @@
 namespace muster::placement {
 
 /// Fails this node's asks to the actors of a dead host. An unreachable host may still answer, so at first its asks are
-/// only recorded. They cannot be looked up later, because their keys may have a new host by the time the old one is
+/// only recorded. They must be recorded that early, because their keys may have a new host by the time the old one is
 /// declared dead. Internal to this folder.
 class stranded_asks {
  public:

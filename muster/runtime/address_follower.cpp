@@ -35,11 +35,11 @@ void address_follower::receive(context& self, bool /*tick*/) {
   if (snapshot->phase != phase::joining && snapshot->phase != phase::joined) return;
   const auto published = shared->with([](const auto& addresses) { return addresses; });
   const auto current = os::read_local_network().external;
-  // Until the node knows a member on another machine, guess that the first address is the main one. IPv4 addresses sort
-  // first.
+  // Until the node knows a member on another machine, guess that it reaches its peers through the first address. This
+  // prefers IPv4, which sorts first.
   if (!main_address_ && !published.empty()) main_address_ = *published.begin();
-  // Update the main address only while the machine still has all published addresses. Once one is lost, the routing
-  // table no longer shows which address was in use.
+  // Update the main address (through which the node reaches its peers) only while the machine still has all published
+  // addresses. Once one is lost, the routing table no longer shows which address was in use.
   if (std::ranges::includes(current, published)) {
     if (const auto found = address_toward(snapshot->members, published)) main_address_ = found;
   }

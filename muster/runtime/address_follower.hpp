@@ -20,7 +20,8 @@ class address_follower final : public actor<bool> {
   /// The machine's external IP addresses at the time when the node's current transport was created.
   using addresses_at_start = actor_kernel::guarded<std::set<config::ip_address>>;
 
-  /// The actor stops when `published` expires.
+  /// `published` holds the machine's addresses from when the node's transport was created. The actor stops when that
+  /// weak pointer expires.
   address_follower(std::reference_wrapper<actor_system> system, std::shared_ptr<node> member,
                    std::weak_ptr<addresses_at_start> published)
       : system_{system.get()}, node_{std::move(member)}, published_{std::move(published)} {}

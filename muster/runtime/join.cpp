@@ -68,8 +68,9 @@ std::set<std::string> own_hosts_of(const net::transport_options& transport) {
   return out;
 }
 
-/// Returns the function that resolves the seeds' names, and checks the node's own names in the background. A resolver
-/// costs a thread, so create one only if there is a name.
+/// Returns the function that resolves the seeds' host names. Also starts a background check that this node's own host
+/// names do not resolve to loopback. A resolver costs a thread, so one is created only if there is a host name to
+/// resolve.
 named_seeds::lookup make_lookup(const join_plan& plan, std::shared_ptr<event_log> log) {
   auto own_names = own_hosts_of(plan.transport_options);
   std::erase_if(own_names, std::not_fn(os::is_network_name));
@@ -170,8 +171,8 @@ result<std::shared_ptr<node>> try_join(actor_system& system, join_options settin
   plan->transport_options.join_guard = guard;
   const bool may_move = plan->node.rejoin && plan->transport_options.published.empty() &&
                         std::ranges::any_of(own_hosts_of(plan->transport_options), net::is_wildcard);
-  // Only `make_transport` keeps this pointer. So it expires, and the `address_follower` stops, when the node can no
-  // longer rejoin.
+  // Let only `make_transport` own these addresses. When the node can no longer rejoin, that function is destroyed and
+  // frees them, which stops the `address_follower`.
   const auto addresses = may_move ? std::make_shared<address_follower::addresses_at_start>() : nullptr;
   auto make_transport = [log, ice, addresses, listed = *std::move(listed), readers = *poller,
                          options = plan->transport_options, names = plan->seed_names,

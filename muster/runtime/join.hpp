@@ -68,7 +68,8 @@ struct join_options {
   /// link muster::arbiter. A field that differs from its default overrides the corresponding property. The default key
   /// is "cluster-" followed by the cluster's name.
   muster::arbiter::options arbiter{};
-  std::optional<duration> arbiter_lease{};  ///< `arbiter.lease`; see `options::arbiter_lease`
+  /// `arbiter.lease`: how long singletons and entities keep running without an answer from the arbiter.
+  std::optional<duration> arbiter_lease{};
   /// `http`: the address at which to serve /metrics, /ready, /live and /actors, such as "*:9090". Disabled by default.
   std::string http{};
   /// The node is not ready until the program calls `muster::node::run` or `cluster::node::set_ready`. Until then it

@@ -125,7 +125,7 @@ result<void> add_service_seed(const std::string& seed, join_plan& plan) {
   }
   plan.seed_service = name;
   plan.node.seeds.push_back(seed);
-  // Retry often, because the agent's list can arrive at any moment and is cheap to read.
+  // Retry joining often, because the agent's list of seeds can arrive at any moment and is cheap to read.
   auto& retry = plan.node.membership;
   if (retry.join_retry_max == membership::options{}.join_retry_max) {
     retry.join_retry_max = std::max<duration>(retry.join_retry_min, std::chrono::seconds{1});
@@ -194,7 +194,8 @@ void read_settings(config::property_reader& reader, options& node, net::transpor
   duration silence{transport.silence_timeout};
   reader.time("silence-timeout", silence, /*minimum=*/std::chrono::seconds{1});
   transport.silence_timeout = std::chrono::ceil<std::chrono::seconds>(silence);
-  // A link must not time out before the transport has had time to replace a silent connection in each direction.
+  // Raise the link timeout if necessary, so that the transport has time to replace a silent connection in each
+  // direction first.
   node.link_timeout = std::max<duration>(node.link_timeout, 3 * transport.silence_timeout);
 }
 
@@ -226,8 +227,8 @@ std::string_view read_arbiter_settings(config::property_reader& reader, arbiter:
   return set_name;
 }
 
-/// Checks the arbiter's settings and fills in the default key. `set_name` is the result of `read_arbiter_settings`.
-/// `arbiter::connect` makes the remaining checks.
+/// Checks the arbiter's settings and fills in the default key. `set_name` names an arbiter setting that has a value,
+/// and is empty if none has. `arbiter::connect` makes the remaining checks.
 result<void> complete_arbiter_settings(join_plan& plan, std::string_view set_name) {
   if (set_name.empty()) return {};
   if (plan.arbiter.kind.empty()) {
@@ -419,7 +420,8 @@ result<void> check_without_ice(const join_plan& plan) {
     return fail(errc::invalid_argument,
                 "the seed '{}' needs Ice; remove it, or link muster::runtime, not muster::actors", *seed);
   }
-  // This is an error only without Ice. With Ice, a TLS property may be meant for the proxies in messages.
+  // Reject a TLS property if the node does not use TLS. With Ice this would be allowed, because the property may be
+  // meant for the Ice proxies in messages.
   const net::transport_options& transport = plan.transport_options;
   if (const auto name = tls_property_in(transport.properties); !name.empty() && !net::uses_tls(transport)) {
     return fail(errc::invalid_argument,

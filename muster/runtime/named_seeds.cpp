@@ -118,8 +118,8 @@ void named_seeds::handle_resolved(const std::string& address, const result<std::
     seed.has_warned = !hosts;
     if (is_stopped_) return;
     if (hosts) {
-      // Decide separately for IPv4 and IPv6 whether the name resolves only to this node. Its addresses in the other IP
-      // version may belong to this machine too, as with "localhost".
+      // Decide separately for IPv4 and IPv6 whether the name resolves only to this node. Otherwise a node on 127.0.0.1
+      // would mistake the ::1 of "localhost" for another node.
       std::set<bool> versions_of_self;
       std::set<bool> versions_of_others;
       for (const auto& host : *hosts) {

@@ -68,7 +68,7 @@ struct node::parts {
 
   std::string program{"node"};
   std::vector<std::string> words;
-  os::stop_request stop;  ///< actors may use it until the system has stopped
+  os::stop_request stop;  ///< declared before `system`, because actors may use it until the system has stopped
   const duration shutdown_timeout;
   actor_system system;
   std::shared_ptr<muster::cluster::node> cluster;
@@ -121,7 +121,7 @@ int node::run() {
   }
 
   const auto members = cluster()->members();
-  // A shutdown that has already begun keeps its own timeout.
+  // Pass the system's current stop timeout, so that a shutdown that has already begun keeps its own timeout.
   auto outcome = system().shutdown(system().kernel()->stop_times().total);
   if (has_ended(*members)) {
     outcome = fail(errc::unavailable, "the node has had to leave its cluster: {}", members->why_ended);

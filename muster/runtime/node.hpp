@@ -23,8 +23,8 @@ struct node_options {
   /// If true, options that the node does not know stay among the `arguments`, in their order.
   bool leaves_unknown_options{false};
   std::string help{};   ///< text about the program's own options, appended to the output of `--help`
-  trace_hooks hooks{};  ///< see `actor_system_options::hooks`
-  /// The receptionist's options, such as the limits on subscribers. Values from their setters override the node's
+  trace_hooks hooks{};  ///< callbacks for the start and the end of each handler whose message has a trace
+  /// The receptionist's options, such as the limits on subscribers. Values that are set here override the node's
   /// properties.
   muster::receptionist::options receptionist{};
 };
@@ -58,7 +58,8 @@ class node : public service_host {
   [[nodiscard]] const std::string& address() const noexcept;
   /// The port of `address()`, for a program that registers itself as its cluster's seed. Returns 0 on a guest.
   [[nodiscard]] std::uint16_t port() const;
-  /// The positional arguments, including everything after `--`. See `leaves_unknown_options`.
+  /// The positional arguments, including everything after `--`. With `leaves_unknown_options`, they also include the
+  /// unknown options.
   [[nodiscard]] const std::vector<std::string>& arguments() const noexcept;
 
   /// Marks the program as ready (see `holds_readiness`), flushes standard output, and waits for SIGINT, SIGTERM, `stop`

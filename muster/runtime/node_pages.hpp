@@ -14,7 +14,7 @@ namespace muster::cluster {
 [[nodiscard]] result<std::unique_ptr<net::page_server>> open_pages(const actor_system& system,
                                                                    const std::string& address);
 
-/// Serves the pages until the system actors stop. So the pages stay available while the node is leaving.
+/// Serves the HTTP endpoints until the system actors stop, so that they stay available while the node is leaving.
 void serve_pages(actor_system& system, const std::shared_ptr<node>& handle, std::unique_ptr<net::page_server> server);
 
 }  // namespace muster::cluster

@@ -44,7 +44,7 @@ class instance_reader {
 
   std::vector<std::string> operator()(const std::string& own_address) {
     const auto instances = instances_();
-    if (!instances) return {};  // the agent's client has already logged the reason
+    if (!instances) return {};  // the list is unavailable, and the agent's client has logged why
     warn_if_unjoinable(*instances);
     const auto own = own_address.empty() ? listen_ : endpoints_at(own_address).front();  // a guest has no address
     const auto own_names = listed_names_of(own_address);
@@ -56,7 +56,8 @@ class instance_reader {
       if (!net::parse_cluster_address(address)) continue;
       const bool is_published = std::ranges::count(own_names, address) != 0;
       const bool is_at_interface = port == own.port && std::ranges::count(own_hosts, instance.address) != 0;
-      // A single-machine agent lists its programs at 127.0.0.1, which a node on a wildcard address does not publish.
+      // Recognise this node at 127.0.0.1 too. A single-machine agent lists its programs at that address, although a
+      // node that listens on a wildcard address does not publish it.
       const bool is_at_loopback = port == own.port && !wildcard_.empty() && instance.address == "127.0.0.1";
       if (is_at_interface && !is_published) move_to(instance.address);
       out.push_back(is_published || is_at_interface || is_at_loopback ? own_address : address);
@@ -65,9 +66,9 @@ class instance_reader {
   }
 
  private:
-  /// Warns once if the list stays empty, or if its instances cannot reach this node.
+  /// Warns once if the seed's service keeps having no instances, or if its instances cannot reach this node.
   void warn_if_unjoinable(const std::vector<service_instance>& instances) {
-    constexpr int empty_lists_max = 5;  // gives a program that registers itself time to do so
+    constexpr int empty_lists_max = 5;  // delays the warning, so that a program has time to register itself
     empty_lists_ = instances.empty() ? empty_lists_ + 1 : 0;
     if (empty_lists_ == empty_lists_max) {
       log_->write(
@@ -111,8 +112,8 @@ class instance_reader {
   const std::string seed_;
   const config::endpoint_text listen_;
   const bool may_move_;
-  bool has_default_address_;  ///< cleared once `seed_cannot_answer` has been logged
-  std::string wildcard_;      ///< empty unless the node listens at all addresses of its machine
+  bool has_default_address_;  ///< the node listens on the default loopback address; cleared after the warning about it
+  std::string wildcard_;      ///< the wildcard address on which the node listens, if any
   std::string last_move_;
   std::int64_t empty_lists_{0};  ///< the number of consecutive empty lists
 };

@@ -18,7 +18,7 @@
 
 namespace muster::testing {
 
-/// One process of a `simulated_cluster`. A restart makes a new one; the old object lives as long as the cluster.
+/// One process of a `simulated_cluster`. A restart creates a new object; the old object lives as long as the cluster.
 struct simulated_node {
   simulated_node(std::string node_name, std::shared_ptr<sim::process_executor> runs_on)
       : name{std::move(node_name)}, executor{std::move(runs_on)}, system{name, {.runs_on = executor, .log = &log}} {}
@@ -44,7 +44,7 @@ class simulated_cluster {
   /// Does what the program's `main` does after `cluster::join`. It is called at each start of a node.
   using program = std::function<void(simulated_node&)>;
 
-  /// Starts the nodes. The first is the oldest.
+  /// Starts one node for each name. The first node counts as the oldest.
   simulated_cluster(const std::vector<std::string>& names, program on_start, simulation_options options = {});
   simulated_cluster(const simulated_cluster&) = delete;
   simulated_cluster& operator=(const simulated_cluster&) = delete;
@@ -57,7 +57,8 @@ class simulated_cluster {
   void advance(any_duration period);
   /// Runs the cluster until `done` returns true. Returns false if that has not happened within `timeout`.
   [[nodiscard]] bool run_until(const std::function<bool()>& done, any_duration timeout);
-  /// Like `actor_system::ask` on the node `from`, to which `target` must belong. Runs until the ask has ended.
+  /// Sends an ask from the node `from`, and runs the cluster until the ask completes. `target` must be a ref of that
+  /// node's actor system.
   template <typename Target, actor_kernel::askable Request>
   [[nodiscard]] auto ask(std::string_view from, const actor_ref<Target>& target, Request request,
                          any_duration timeout = default_ask_timeout) {

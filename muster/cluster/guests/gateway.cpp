@@ -94,7 +94,7 @@ bool gateway::tell(node_message&& message) const {
 }
 
 void gateway::handle_effects(const node_core& core, const ready& effects) {
-  if (effects.news.new_identity) return stop();  // the links end with the old incarnation
+  if (effects.news.new_identity) return stop();  // after a rejoin, the old links to guests are invalid
   const bool has_member_news =
       effects.members_changed || !effects.news.nodes.empty() ||
       std::ranges::count(effects.link_decisions, peer_release::old, &link_decision::release) != 0;

@@ -24,8 +24,8 @@ class gateway {
  public:
   gateway(actor_system& system, options settings, std::weak_ptr<node_state> member);
 
-  /// Handles a frame from or for a guest. Returns false if the frame is not a `signal`, or if its sender is not allowed
-  /// to send it.
+  /// Handles a frame from or for a guest. Returns false if the frame does not belong to the guest protocol, or if its
+  /// sender is not allowed to send it.
   [[nodiscard]] bool handle_frame(std::string_view line, byte_view frame, std::string_view certificate_name);
   void handle_line_ended(std::string_view line) const;
   [[nodiscard]] std::shared_ptr<peer_link> link_to(const actor_node& guest);
@@ -46,7 +46,7 @@ class gateway {
  private:
   struct shared {
     std::shared_ptr<relay> running;
-    std::weak_ptr<node_state> member;  ///< empty after `close`
+    std::weak_ptr<node_state> member;  ///< the state of this member's node; empty after `close`
   };
 
   [[nodiscard]] std::shared_ptr<relay> running() const;

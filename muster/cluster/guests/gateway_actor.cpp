@@ -11,8 +11,8 @@ namespace muster::cluster::guests {
 namespace {
 
 constexpr duration sweep_interval = std::chrono::seconds{1};
-/// The maximum number of rows in one notice. This many rows of the maximum size fit into a frame, even at the lowest
-/// allowed frame limit.
+/// The maximum number of registrations or keys in one message to a guest. This many items of the maximum size fit into
+/// a frame, even at the lowest allowed frame limit.
 constexpr std::size_t items_per_notice = 16;
 
 row to_row(const gossip::origin_id& origin, const gossip::entry& entry) {

@@ -11,7 +11,7 @@
 
 namespace muster::cluster::guests {
 
-/// The members as a guest of this node sees them. Call it in the node's actor.
+/// Builds the member list that this node sends to its guests. Call it in the node's actor.
 [[nodiscard]] member_list list_members(const node_core& core);
 
 /// The actor that manages a member's links to guests. It sends each connected guest the member list, and the

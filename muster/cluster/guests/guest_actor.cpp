@@ -33,7 +33,7 @@ class guest_actor final : public tunnel_actor {
     if (const welcomed* const visit = visits_.current()) {
       contacted_.erase(visit->gateway.name);
       for (const std::string& member : contacted_) write(visit->line, signal_kind::bye, member);
-      // Notify the gateway last, because its `bye` ends the session through which the other members are notified.
+      // Send `bye` to the gateway last, because that ends the session through which the other members are notified.
       write(visit->line, signal_kind::bye, visit->gateway.name);
     }
     view_.end();
@@ -229,8 +229,8 @@ result<std::shared_ptr<node>> start_guest(actor_system& system, options settings
   std::rotate(settings.seeds.begin(),
               settings.seeds.begin() + static_cast<std::ptrdiff_t>(random.below(settings.seeds.size())),
               settings.seeds.end());
-  // A guest's last messages may have to wait for a new gateway or for free quota. So extend the drain timeout, to let
-  // them use all the time that the shutdown allows.
+  // Extend the drain timeout, so that a guest's last messages can use all the time that the shutdown allows. They may
+  // have to wait for a new gateway, or for a member to work off this guest's backlog.
   settings.drain_timeout = settings.link_timeout;
 
   const auto reader = std::make_shared<line_reader>(self.name, state, incoming);

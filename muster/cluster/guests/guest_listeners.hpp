@@ -15,16 +15,19 @@ class guest_listeners final : private registrations {
  public:
   guest_listeners(node_state& state, const guest_view& view) noexcept : state_{state}, view_{view} {}
 
-  /// Publish the view's pending effects before calling any of these three functions.
+  /// These three functions handle the program's requests. Before calling one, publish the pending changes of the
+  /// `guest_view`.
   void handle(const node_input::subscription& input);
   void handle(const node_input::add_tenant& input);
   void handle(const node_input::run_callback& input);
 
-  /// Handles a message that `receiver` did not understand. If a tenant sent it, that tenant gets `tenant_absent`.
+  /// Handles a message that `receiver` did not understand. If the sender is a tenant (an actor that manages singletons
+  /// or entities), it gets `tenant_absent`.
   void handle_unhandled(const actor_address& receiver) const;
 
   void publish(const guest_view::effects& effects);
-  /// Asks the tenants to send their buffered messages, and calls `on_done` on any thread when they have finished.
+  /// Asks the tenants (the actors that manage singletons and entities) to send their buffered messages, and calls
+  /// `on_done` on any thread when they have finished.
   void hand_over(std::function<void()> on_done);
   /// Calls `function`, and logs any exception that it throws.
   void call_user_code(std::string_view doing, const std::function<void()>& function) const noexcept;

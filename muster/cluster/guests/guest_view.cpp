@@ -104,7 +104,7 @@ void guest_view::set_members(member_list members, view_state view) {
     }
     snapshot_.members.push_back(state);
   }
-  // Remove a member and its rows before adding its next incarnation.
+  // Report the departed members and remove their registrations first, before any new incarnation of them is added.
   for (const auto& [node, gone] : former) {
     out_.events.push_back(
         {gone.state.is_reachable ? member_event_kind::left : member_event_kind::removed, node, gone.state.address});

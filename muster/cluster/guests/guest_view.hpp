@@ -24,7 +24,7 @@ class guest_view {
   void handle(const std::string& gateway, member_list members);
   void handle(key_rows rows);
   void handle(key_counts counts);
-  /// Marks all members as unreachable, and all keys as incomplete.
+  /// Marks all members as unreachable, and the listings of all followed keys as incomplete.
   void handle_lost_cluster();
   void set_obstacle(std::string obstacle);
   void end();
@@ -40,13 +40,13 @@ class guest_view {
 
   [[nodiscard]] const member_snapshot& snapshot() const noexcept { return snapshot_; }
   [[nodiscard]] const member_list& members() const noexcept { return members_; }
-  /// Returns the whole view as changes to an empty view, for a new observer.
+  /// Returns everything that this guest knows as one set of changes, to initialise a new observer.
   [[nodiscard]] registration_news whole() const;
 
  private:
   struct followed_key {
     std::set<row> rows;
-    std::set<row> arriving;  ///< the rows received so far of a multi-part answer
+    std::set<row> arriving;  ///< the registrations received so far from an answer that has several parts
     bool is_complete{false};
   };
 

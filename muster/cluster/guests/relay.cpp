@@ -11,8 +11,8 @@ namespace {
 
 constexpr std::size_t contacts_max = 100'000;
 constexpr duration seek_timeout = std::chrono::seconds{5};
-/// Signals are not sent while a connection has more than this queued. The rest of its queue is reserved for the
-/// members' own traffic.
+/// Frames of the guest protocol are not sent while a connection has more than this many bytes queued. The rest of its
+/// queue is reserved for the members' own traffic.
 constexpr std::size_t queued_bytes_max = std::size_t{2} * 1024 * 1024;
 
 }  // namespace
@@ -143,7 +143,8 @@ void relay::take(const signal& content, contact::stage way, const std::string& a
     contact* const known = add_contact(locked, guest);
     if (known == nullptr || known->way == contact::stage::left) return contact::stage::left;
     known->expires_at = system_.now() + contact_timeout;
-    if (content.visit < known->visit) return known->way;  // a late signal, sent through an earlier gateway
+    // Keep the current route if this frame was sent through one of the guest's earlier gateways.
+    if (content.visit < known->visit) return known->way;
     known->visit = content.visit;
     known->address = address;
     return std::exchange(known->way, leaves ? contact::stage::left : way);
@@ -220,7 +221,7 @@ std::vector<actor_node> relay::sweep() {
         continue;
       }
       if (known.expires_at <= now) {
-        // Keep the contact for one more sweep, so that its link is closed before the guest can get a new link.
+        // Keep the guest's entry until the next `sweep`, so that its old link is closed before it can get a new link.
         known.way = contact::stage::left;
         forgotten.push_back(known.guest);
       }

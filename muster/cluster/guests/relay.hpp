@@ -33,8 +33,8 @@ class relay {
   /// Disconnects the guest if this member is its gateway. The guest then looks for a gateway again.
   void dismiss(const std::string& guest, std::string_view reason);
   void dismiss_all(std::string_view reason);
-  /// Closes the guests' connections that have been silent for too long, and expires the contacts of silent guests.
-  /// Returns the guests whose contacts have expired. Call it once a second.
+  /// Closes the connections of guests that have been silent for too long, and expires this member's records of silent
+  /// guests. Returns the guests whose records have expired. Call it once a second.
   [[nodiscard]] std::vector<actor_node> sweep();
 
   [[nodiscard]] bool is_gateway_of(const std::string& guest, std::uint64_t visit) const;
@@ -54,7 +54,7 @@ class relay {
       sought,
       direct,   ///< this member is the guest's gateway; `address` names the guest's connection
       relayed,  ///< another member is the guest's gateway; `address` is that member's
-      left,     ///< the guest is gone; the contact remains so that a late packet does not open a second link
+      left,     ///< the guest is gone; its entry remains so that a late packet does not open a second link
     };
     actor_node guest;
     stage way{stage::sought};
@@ -71,10 +71,10 @@ class relay {
   [[nodiscard]] std::string admit(const std::string& line, const received_signal& hello,
                                   std::string_view certificate_name);
   void refuse(const std::string& line, std::string_view guest, std::string_view reason);
-  /// Handles a guest's signal for this member.
+  /// Handles a guest's frame that is addressed to this member, and records the route back to the guest.
   void take(const signal& content, contact::stage way, const std::string& address);
-  /// Returns the guest's contact. For an unknown guest, creates the contact and a link. Returns null if the limit on
-  /// contacts is reached, or if the `gateway_actor` is not running.
+  /// Returns this member's record of the guest. For an unknown guest, creates the record and a link. Returns null if
+  /// there are too many records, or if the `gateway_actor` is not running.
   [[nodiscard]] contact* add_contact(tables& locked, const actor_node& guest) const;
   [[nodiscard]] std::string line_of(std::string_view guest) const;
   void seek(const std::string& guest) const;

@@ -71,8 +71,8 @@ void tunnel_actor::receive(context& self, node_message message) {
                         },
                         [&](node_input::tick&) {
                           timer_deadline_ = instant_never;
-                          // Call `advance` before the links' timers run. After a long pause of this process, the links
-                          // then give up their messages instead of resending them.
+                          // Call `advance` before the links' timers run, so that it detects a long pause of this
+                          // process first. The links then give up their messages instead of resending them.
                           advance(self);
                           if (exchange_.links().next_deadline() <= self.now()) exchange_.links().tick();
                           actors_.handle_tick(self.now());

@@ -19,8 +19,8 @@ constexpr duration round_pause = 250ms;
 constexpr duration ping_retry = 500ms;
 constexpr duration gateway_timeout = ping_interval + 3 * ping_retry;
 constexpr duration move_timeout = 3s;
-/// How long a guest waits before it reports that all seeds have failed. A seed's name may have several addresses, and
-/// another of them may still answer.
+/// How long a guest waits before it reports that all seeds have failed. It waits because a seed's name may have further
+/// addresses, one of which may still answer.
 constexpr duration refusal_delay = 1s;
 constexpr duration silence_delay = 4s;
 constexpr std::size_t failures_max = 64;
@@ -36,8 +36,8 @@ void visits::handle_welcome(const welcomed& answer, instant now) {
   if (stage_ == stage::visiting) {
     return answer.line == current_.line ? handle_traffic(now) : out_.disconnects.push_back(answer.line);
   }
-  // Ignore an answer to an earlier visit. Also ignore it if this process was paused for so long that the gateway may
-  // have closed the connection.
+  // Ignore an answer that belongs to an earlier session. Also ignore it if this process was paused for so long that the
+  // gateway may have closed the connection.
   if (answer.visit != number() || now - next_call_ > line_timeout) return;
   stage_ = stage::visiting;
   current_ = answer;

@@ -41,7 +41,7 @@ class visits {
 
   /// Returns the current session with a gateway, or null if the guest has no gateway.
   [[nodiscard]] const welcomed* current() const noexcept { return stage_ == stage::visiting ? &current_ : nullptr; }
-  /// The number of the current visit. Between visits, the number of the next one.
+  /// The number of the guest's current session with a gateway or, between sessions, of the next one.
   [[nodiscard]] std::uint64_t number() const noexcept { return current_.visit; }
   /// Why the guest has no gateway. Empty if it has one, or if the seeds have not yet had enough time to answer.
   [[nodiscard]] std::string obstacle(instant now) const;
@@ -55,10 +55,10 @@ class visits {
   stage stage_{stage::away};
   welcomed current_{.line = {}, .gateway = {}, .visit = 1};
   std::size_t next_seed_{0};
-  std::size_t call_count_{0};  // the number of calls to seeds since the last visit
-  // For each connection that has failed since the last visit, the reason.
+  std::size_t call_count_{0};  // the number of calls to seeds since the guest last had a gateway
+  // The reason for each connection failure since the guest last had a gateway, by connection.
   std::map<std::string, std::string> failures_;
-  instant since_;  // when the last visit began or ended
+  instant since_;  // when the last session with a gateway began or ended
   instant heard_at_{};
   instant pinged_at_{};
   instant next_call_;

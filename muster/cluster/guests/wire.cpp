@@ -9,7 +9,7 @@
 namespace muster::cluster::guests {
 namespace {
 
-/// The first byte of a signal, which is the payload of an actor frame.
+/// The first payload byte of an actor frame that belongs to the guest protocol.
 constexpr std::uint8_t signal_version = 3;
 
 struct notice_writer : record_writer<notice_writer> {

@@ -50,14 +50,14 @@ struct signal {
   byte_view body{};
 };
 
-/// A decoded signal. Its views point into the frame.
+/// A decoded frame of the guest protocol. Its views point into the frame's bytes.
 struct received_signal {
   frame_header from;
   signal content;
 };
 
 [[nodiscard]] shared_frame encode_signal(std::uint64_t cluster, const actor_node& sender, const signal& content);
-/// Decodes a signal. Returns nothing if the frame is not a valid signal.
+/// Decodes a frame of the guest protocol. Returns nothing for any other frame, or for a malformed one.
 [[nodiscard]] std::optional<received_signal> decode_signal(byte_view frame);
 
 // --- Notices on the link between a guest and its gateway. ---
@@ -88,7 +88,7 @@ struct row {
 /// changes.
 enum class part : std::uint8_t { more, last, added, removed };
 
-/// The answer to `follow_key`, or a later change.
+/// The registrations under one key, which a gateway sends in answer to `follow_key`, or a later change to them.
 struct key_rows {
   std::string key{};
   part kind{};
