@@ -104,7 +104,8 @@ class dialer : public std::enable_shared_from_this<dialer> {
   }
 
   void handle_failure(failure kind, const std::string& reason) {
-    // An endpoint counts as having refused the connection only if none of its IP addresses failed to answer.
+    // An endpoint counts as having refused the connection only if none of its IP addresses failed with `no_answer`,
+    // which covers every failure except a refusal and a wrong peer.
     if (kind != failure::wrong_peer && endpoint_failure_ != failure::no_answer) endpoint_failure_ = kind;
     if (reason_.empty() || (kind == failure::no_answer && !has_unanswered_attempt_)) reason_ = reason;
     has_unanswered_attempt_ = has_unanswered_attempt_ || kind == failure::no_answer;
@@ -119,7 +120,7 @@ class dialer : public std::enable_shared_from_this<dialer> {
   std::size_t endpoint_{0};                // the index of the current endpoint
   std::deque<socket_address> candidates_;  // the current endpoint's untried addresses
   failure endpoint_failure_{};             // the combined result of the current endpoint's addresses so far
-  std::string reason_;                     // the error to log: the first unanswered attempt, or else the first failure
+  std::string reason_;                     // the error to log: the first `no_answer`, or else the first failure
   bool has_unanswered_attempt_{false};
   std::optional<error> rejection_;  // set if either side has rejected the other's certificate
   handshake handshake_;

@@ -158,9 +158,9 @@ bool assignments::handle_changes(const std::string& node, const std::vector<serv
     if (before != nullptr && after != nullptr && *before != *after) update.is_live[after->id] = style.is_live;
   }
   if (!subscribers_.contains(node)) {
-    // Remember the servers that the node must check again (`is_reviewed`), so that its first assignment includes them.
-    // If the node is about to subscribe, the caller waits for it, and takes its first confirmation as the result of
-    // that check.
+    // If the node is about to subscribe, remember the servers that it must check again (`is_reviewed`), so that its
+    // first assignment asks for that check. The caller waits for such a node, and takes its first confirmation as the
+    // result of that check.
     for (const auto& [before, after] : changes) {
       if (after == nullptr || !style.is_reviewed || !grid_.presence_of(node)) continue;
       update.is_live[after->id] = style.is_live;

@@ -55,11 +55,12 @@ class assignments {
   /// Records which servers and services these changes remove, so that their data can be deleted later. Call it only for
   /// changes that this master has committed itself, and before `handle_changes`.
   void record_removals(const by_name<std::vector<server_change>>& changes);
-  /// Tells the nodes to delete the data of the servers and services that the change `serial` removed. Returns the nodes
-  /// told.
+  /// Lets the nodes delete the data of the servers and services that the change `serial` removed. Tells the subscribed
+  /// nodes at once, and returns their names.
   name_set release_removals(std::uint64_t serial);
-  /// Cancels the pending data deletions of the change with this serial, and returns whether there were any. Tells the
-  /// nodes a second time to drop the removed servers, which makes each node log a warning that it keeps their data.
+  /// Cancels the data deletions that are still held for the change with this serial, and returns whether there were
+  /// any. Tells the nodes a second time to drop the removed servers, which makes each node log a warning that it keeps
+  /// their data.
   bool cancel_removals(std::uint64_t serial);
   /// Forgets the removals and updates that nodes have yet to receive. Call it when this replica is no longer the master
   /// that made those changes.
@@ -121,8 +122,9 @@ class assignments {
   };
 
   [[nodiscard]] bool must_withhold(const descriptor::server_entry& server) const;
-  /// Adds the server to the message being built. Skips a moved server that still runs on its old node. Also skips a
-  /// server whose plan is the same as for `old_entry`, unless `style` asks the node to check unchanged servers too.
+  /// Adds the server to the message being built. Skips a moved server that must first stop on its old node (see
+  /// `must_withhold`). Also skips a server whose plan is the same as for `old_entry`, unless `style` asks the node to
+  /// check unchanged servers too.
   void add_server(draft& update, const descriptor::server_entry& server,
                   const descriptor::server_entry* old_entry = nullptr, const update_style& style = {});
   void send(const std::string& node, draft update);

@@ -73,8 +73,9 @@ struct grid_state {
   /// The servers that client sessions have allocated. Empty on a slave.
   catalog::persistent_map<catalog::by_id<owned_server>> owned_servers;
   // Problem texts for the operator, by node name. The node need not have a session.
-  catalog::named_map<std::string> complaints;  ///< the node has reached a stale replica, or one of another grid
-  catalog::named_map<std::string> rivals;      ///< a second process has recently tried to use the node's name
+  /// The node has reached a replica of another grid, a stale master, or a stale restored or cloned replica.
+  catalog::named_map<std::string> complaints;
+  catalog::named_map<std::string> rivals;  ///< a second process has recently tried to use the node's name
   /// For each node with a session, the changes that the node has seen and this replica lacks.
   catalog::named_map<std::shared_ptr<const node_protocol::missing_changes>> missing_changes;
   /// For each node with a session, the revocations that it has stored. A list that equals `revoked` shares that

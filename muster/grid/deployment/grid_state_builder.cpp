@@ -55,8 +55,8 @@ void grid_state_builder::expect(const std::string& node) {
 void grid_state_builder::handle_opened(const connecting_node& node) {
   nodes_.emplace(node.name(),
                  connected_node{node.hello.facts, node.origin, sanitize_load(node.hello.load), node.version()});
-  // Wait for the node's report only after its first connection. A node that rejects this replica keeps reconnecting,
-  // and restarting the wait each time would hide that the node is missing.
+  // Start waiting for the node's report, unless the node has recently connected without sending one. A node that
+  // rejects this replica keeps reconnecting, and restarting the wait each time would hide that the node is missing.
   const auto [call, is_first] = unreported_.insert_or_assign(node.name(), shared_.now + shared_.settings.note_lifetime);
   if (is_first) expect(node.name());
 }

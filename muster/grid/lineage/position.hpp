@@ -19,7 +19,7 @@ using serial = strong<struct serial_tag, std::uint64_t>;
 
 /// How a term began. The value is stored in the version field of the term's UUID, so older releases preserve it.
 enum class term_origin : std::uint8_t {
-  decision = 4,   ///< a new database, a forced promotion or an import; also any unmarked term from before 0.5.0
+  decision = 4,   ///< a new database, `--force` or an import; also any unmarked term from before 0.5.0
   copy = 8,       ///< a master started on a restored or cloned database, without `--force`
   promotion = 9,  ///< a switchover or a promotion, without `--force`
   takeover = 10,  ///< an automatic failover to a replica that the arbiter listed as in sync

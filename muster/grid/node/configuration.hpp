@@ -25,8 +25,8 @@ struct configuration {
   std::string local_locator{};
 };
 
-/// Whether the server uses the node's own locator. It does if the node has one, unless the server configures TLS or
-/// sets Ice.Default.Locator itself.
+/// Whether all communicators of the server use the node's own locator. They do if the node has one, unless the server
+/// has an IceSSL setting or one of them sets Ice.Default.Locator itself.
 [[nodiscard]] bool uses_local_locator(const descriptor::server_plan& plan, const configuration& node_settings);
 
 /// Appends the node's properties to those of each communicator of the server that `plan` describes.

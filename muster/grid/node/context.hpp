@@ -41,8 +41,8 @@ struct context {
   /// Maps each service to its non-Ice servers on this node that have listened on their port at least once, in any
   /// version.
   std::map<std::string, std::set<std::string>> listeners{};
-  /// The subset of `listeners` that other machines could reach: their check passed without a warning, such as the one
-  /// about listening only on loopback.
+  /// The subset of `listeners` that passed their check without a warning, which shows that they did not listen only on
+  /// loopback.
   std::map<std::string, std::set<std::string>> reachable_listeners{};
 
   [[nodiscard]] std::int64_t wall_clock_ms() const noexcept {

@@ -73,8 +73,8 @@ struct check_spawn {
 
 enum class signal_scope : std::uint8_t {
   server,  ///< only the server's main process, if any; SIGKILL still goes to all its processes
-  /// The processes that outlive the server's main process, except a running start script and its recently started
-  /// children.
+  /// The processes that outlive the server's main process, except a running start script and the processes that it has
+  /// started since the server registered.
   helpers,
   all,
 };
@@ -105,8 +105,10 @@ struct host_action {
 
 /// The ports that a server's process was given at its start, and where its error output begins.
 struct start_facts {
-  std::uint16_t port{0};          ///< the port that the node has chosen for the process, or 0
-  std::uint64_t error_offset{0};  ///< where this process's output begins in the server's log file
+  std::uint16_t port{0};  ///< the port that the node has chosen for the process, or 0
+  /// Where this process's output begins in the server's journal (the combined log of stdout and stderr), or in its
+  /// stderr file if it has no journal.
+  std::uint64_t error_offset{0};
   named_ports more_ports{};
 
   friend bool operator==(const start_facts&, const start_facts&) = default;

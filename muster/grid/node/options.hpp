@@ -35,7 +35,7 @@ struct options {
   /// pointed it at another grid.
   std::optional<node_protocol::known_grid> grid{};
   std::vector<std::string> locator_addresses{};  ///< the configured locator addresses (`known_grid::configured`)
-  bool starts_without_replica{false};            ///< start servers from their stored plans if no replica is reachable
+  bool starts_without_replica{false};            ///< run the stored plans if no replica assigns servers at startup
   std::vector<descriptor::server_plan> stored_plans{};  ///< the plans that were last stored on disk for `grid`
   /// The revocations that `store_revocations` last stored. Nullopt unless the grid's certificates have roles, because
   /// only a role proves that the sender of a revocation is a replica.

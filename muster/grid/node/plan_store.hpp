@@ -9,14 +9,15 @@
 namespace muster::grid_node {
 
 /// Stores the plans of the servers that can start without a replica. If a starting node finds no replica to assign its
-/// servers, it runs these plans until a replica sends it the current ones.
+/// servers, it runs these plans until the first `assignment` arrives from a replica.
 class plan_store {
  public:
   using plan_map = std::map<std::string, descriptor::server_plan>;
 
   explicit plan_store(context& shared);
 
-  /// Updates the plans from a replica's list of servers. The plans of the servers in `kept` stay as they are.
+  /// Updates the plans from an assignment that the node has accepted. The plans of the servers in `kept` stay as they
+  /// are.
   void note(const node_protocol::assignment& message, const std::set<std::string>& kept);
   /// Returns true, once, when the node should stop waiting for a replica and start servers from the stored plans. The
   /// wait is extended while the replica that will assign the servers responds (`hears_source`).

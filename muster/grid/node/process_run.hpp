@@ -117,7 +117,8 @@ struct process_run {
   server_state state{server_state::activating};  ///< `inactive` only just before the run is destroyed
   std::int32_t pid{0};                           ///< 0 until the process has started
   const shared_plan started_plan;
-  shared_plan running_plan;  ///< the plan whose properties the process last got, at its start or later
+  /// The plan whose properties were last sent to the process, even if unconfirmed. At first it is `started_plan`.
+  shared_plan running_plan;
   instant start_time{};
   std::optional<instant> activation_time;
   instant deadline{instant_never};  ///< when the activation or the deactivation times out

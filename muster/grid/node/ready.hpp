@@ -138,8 +138,9 @@ struct ready {
   /// The internal endpoints of replicas of another database. The driver forgets each learned (not configured) locator
   /// that has reported one of these replicas.
   std::set<std::string> strangers;
-  std::vector<node_protocol::reply> local_replies;            ///< the answers to the node's own locator
-  std::vector<catalog::encoded_proxy> own_objects;            ///< the well-known objects of this node's servers
+  std::vector<node_protocol::reply> local_replies;  ///< the answers to the node's own locator
+  /// The well-known objects of the servers in the next assignment, and of their replica groups; see `server_notice`.
+  std::vector<catalog::encoded_proxy> own_objects;
   std::vector<node_protocol::server_status> changed_servers;  ///< filled only if `options::is_agent` is set
   /// Session events for the agent; filled only if `options::is_agent` is set. The agent's outgoing messages do not pass
   /// through `node`: the driver sends them directly.

@@ -35,8 +35,8 @@ std::uint64_t chosen_term_of(const node_protocol::replica_status& replica) {
   return found == replica.terms.rend() ? replica.log_position.term : found->number;
 }
 
-/// Whether an operator forced the promotion of this replica, or of the master that it follows. A database's first term
-/// never counts as forced.
+/// Whether this replica is, or follows, a master whose term an operator has forced (`term_origin::decision`). A
+/// database's first term never counts as forced.
 bool has_forced_master(const node_protocol::replica_status& replica) {
   if (replica.terms.empty() || (!replica.is_master && replica.replicas.size() < 2)) return false;
   const replication::term last{replica.terms.back().number, replica.terms.back().id};
@@ -339,8 +339,8 @@ bool replica_sessions::follow_stranger(replica& peer, const node_protocol::welco
 
 std::vector<std::string> replica_sessions::replicas_that_may_be_ahead_of(const replica& peer) const {
   auto keepers = grid_.replicas_apart_from(peer.name, peer.status);
-  // If the list is empty, add the master that the node follows. `peer` may be a clone of that master with the same
-  // name, in which case the call above has omitted the master.
+  // If the list is empty, add the master that the node follows. `peer` may be a restored or cloned copy of that master
+  // with the same name, in which case the call above has omitted the master.
   const auto* source = source_ && source_ != peer.link ? find(*source_) : nullptr;
   if (keepers.empty() && source != nullptr && source->status.is_master) keepers.push_back(source->name);
   return keepers;
@@ -497,8 +497,8 @@ bool replica_sessions::may_be_source(const replica& peer) const {
              other.log_position.term > position.term;
     });
   }
-  // Switch to a stale master only if no replica has assigned servers to this node yet, as after a power cut. Stale
-  // plans are then better than none, and `keep_newer_servers` prevents a rollback.
+  // Switch to a stale master only if no replica has assigned servers since this node started, as after a power cut.
+  // Stale plans are then better than none, and `keep_newer_servers` prevents a rollback.
   if (peer.status.is_master && applied_position_ && peer.link != source_) return false;
   if (applied_position_ && grid_.compare_with(peer.status).shortfall == shortfall::by_copy) return false;
   if (applied_position_ && applied_position_->database == grid_.database()) {
@@ -515,8 +515,8 @@ void replica_sessions::choose_source() {
     const bool is_preferred = grid_.database() || peer.is_named;
     const bool is_source = peer.link == source_;
     const bool is_master = is_believed_master(peer);
-    // Two masters with the same `chosen_term_of` are an original and its clone. Stay with the master that the node
-    // already follows until they have resolved the conflict themselves.
+    // Two masters with the same `chosen_term_of` are an original and a restored or cloned copy of it. Stay with the
+    // master that the node already follows until they have resolved the conflict themselves.
     const bool stays = is_source && is_master;
     return std::tuple{is_master,       is_preferred, chosen_term_of(peer.status), stays, position.term,
                       position.serial, is_source};

@@ -48,8 +48,8 @@ class replica_sessions {
   /// The version of the protocol on an open link.
   [[nodiscard]] std::uint32_t version_of(link_id link) const { return find(link)->version; }
 
-  /// Opens and closes links, searches for replicas, and asks one replica for the servers to run. Call it after each
-  /// batch of inputs.
+  /// Opens and closes links, searches for replicas, and subscribes to one replica's assignments of servers. Call it
+  /// after each batch of inputs.
   void advance();
   [[nodiscard]] instant next_deadline() const noexcept;
   void close_all();
@@ -68,7 +68,9 @@ class replica_sessions {
     backoff retry_backoff;
     bool is_found{false};      ///< a search has found this replica since the last attempt to connect
     bool is_just_lost{false};  ///< its session has ended since the last attempt to connect
-    bool is_named{false};      ///< a configured locator has reported this replica since its last link closed
+    /// A configured locator has reported this replica since its last link closed. Until the node's first assignment, a
+    /// locator that IceLocatorDiscovery has found counts too.
+    bool is_named{false};
     std::optional<link_id> link{};
     /// With a link, the time when the link times out. Without one, the time of the next attempt to connect.
     instant deadline{};

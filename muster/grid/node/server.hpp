@@ -30,7 +30,8 @@ class server {
 
   /// Sets the desired `server_plan`, which describes how to run the server. With a null plan the server stops, and its
   /// data stays. If only properties change and `is_live` is set, the process keeps running and gets the new values.
-  /// While the disk is failing, a plan that needs a restart is deferred, because the new process could not start.
+  /// While the disk is failing, a plan that would restart an active process is deferred (unless the server's allocation
+  /// changes), because the new process could not start.
   void assign(shared_plan plan, bool is_live = false);
   /// Records the `hash_of_properties` of the plan as the replica sent it. Call it before `assign`. Returns false if the
   /// hash is unchanged, which means that any changed property comes from the node's own configuration.

@@ -4,9 +4,9 @@
 
 namespace muster::grid_node {
 
-/// Keeps a server out of its replica groups and service discovery during a rolling restart. `withdraw_server` takes it
-/// out before the restart, and `prove_server` puts it back once the new process is healthy. The class answers each of
-/// these requests exactly once.
+/// Keeps a server out of its replica groups and service discovery during a rolling update or restart. Its groups still
+/// use it as a last resort. `withdraw_server` takes it out before the restart, and `prove_server` puts it back once the
+/// new process is healthy. The class answers each of these requests exactly once.
 class server_proof {
  public:
   explicit server_proof(context& shared) : shared_{shared} {}

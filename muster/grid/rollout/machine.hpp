@@ -104,7 +104,7 @@ class machine {
     awaiting_spare,
     awaiting_disk_report,
     // The remaining phases wait for the outcome of an effect. The two `withdrawing` phases also end early if the
-    // rollout cannot continue.
+    // rollout cannot go forward.
     between_steps,
     pinging,
     reviewing,
@@ -167,15 +167,15 @@ class machine {
   [[nodiscard]] std::optional<step_failure> find_late_failure() const;
   [[nodiscard]] bool has_next_step() const noexcept;
   [[nodiscard]] std::size_t next_step() const noexcept;
-  /// The service outage, if any, that the next step would cause. If no step is left, checks the final commit instead.
+  /// The service outage, if any, that blocks the next step. If no step is left, checks the final commit instead.
   [[nodiscard]] std::optional<obstacle> find_next_obstacle() const;
-  /// The first of the remaining steps that would not stop a service's last instance.
+  /// The first of the remaining steps that no service outage blocks; see `find_step_obstacle`.
   [[nodiscard]] std::optional<std::size_t> find_possible_step() const;
   [[nodiscard]] bool must_wait_for_spare() const;
   /// Whether an already replaced server has failed, or a node that must keep a service available has gone down.
   [[nodiscard]] bool has_setback() const;
   /// Whether the servers taken out of load balancing may stop: no rollback has begun meanwhile, no needed server or
-  /// node has failed, and no service would lose its last instance.
+  /// node has failed, and no service outage blocks the next step or the commit.
   [[nodiscard]] bool may_stop_withdrawn() const;
   /// Whether a rollback has begun while a forward step was in progress.
   [[nodiscard]] bool has_turned() const noexcept { return step_.way != direction_; }

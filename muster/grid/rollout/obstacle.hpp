@@ -25,10 +25,11 @@ struct obstacle {
 /// The servers that stop when an update is committed, and that no step has replaced.
 [[nodiscard]] disruption final_disruption(const record& progress, const scope& changes, const grid_view& grid);
 
-/// The outage, if any, that updating or rolling back this server now would cause.
+/// The outage, if any, that blocks this server's step now, in the record's direction. Outages that `--allow-down`
+/// accepts do not count, and no outage blocks a rollback after a failure.
 [[nodiscard]] std::optional<obstacle> find_step_obstacle(const std::string& server, const record& progress,
                                                          const scope& changes, const grid_view& grid);
-/// The outage, if any, that committing the update now would cause.
+/// The outage, if any, that blocks committing the update now. Outages that `--allow-down` accepts do not count.
 [[nodiscard]] std::optional<obstacle> find_final_obstacle(const record& progress, const scope& changes,
                                                           const grid_view& grid);
 /// Finds an outage that will block the rest of the rollout even in the best case, in which every step succeeds and

@@ -27,8 +27,9 @@ void leave_out(record& progress, std::size_t index);
 [[nodiscard]] result<void> leave_out_down_nodes(record& progress, bool is_allowed, const grid_view& grid);
 
 [[nodiscard]] std::vector<std::string> nodes_of(const record& progress, const grid_view& grid);
-/// Whether an interrupted rollout can continue now: no node is about to reconnect, no server is still starting, and no
-/// service needs the nodes that are down to stay available.
+/// Whether an interrupted rollout can continue now: no node is about to reconnect, no server but that of the current
+/// step is still starting, and the remaining steps need no node that is down. Only the first condition applies if an
+/// operator has asked for an undo.
 [[nodiscard]] bool is_safe_to_resume(const record& progress, const scope& changes, const grid_view& grid);
 /// Returns the first step whose node is down, but only if continuing without that node would stop the last instance of
 /// a service.

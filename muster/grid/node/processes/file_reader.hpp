@@ -27,7 +27,8 @@ class file_reader {
   /// IceGrid.Node.AllowRunningServersAsRoot.
   void read_server_file(const descriptor::server_plan& plan, bool allows_root, const node_protocol::file_read& request,
                         const node_protocol::inspection_done& done);
-  /// Reads an output file that a removed server has left behind, with the rights of the file's owner.
+  /// Reads an output file that a removed server has left behind, with the rights of the file's owner. If servers may
+  /// not run as that owner, it reads as the default user.
   void read_left_file(const descriptor::server_plan& plan, bool allows_root, const node_protocol::file_read& request,
                       const node_protocol::inspection_done& done);
   /// Reads the last lines of the server's combined output (`output_journal`), or else of its standard error. Reads as

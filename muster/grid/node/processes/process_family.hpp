@@ -34,7 +34,8 @@ class process_family {
   [[nodiscard]] const process& watched() const { return watched_; }
 
   [[nodiscard]] result<void> signal(int number, grid_node::signal_scope scope, bool asks_to_end = false);
-  /// Records the registered ports. After the final registration, `watched` becomes the process that has registered.
+  /// Records the registered ports. After the final registration, `watched` becomes the process that has registered, if
+  /// that process can be found.
   void note_registration(const grid_node::note_registration& registration);
 
   enum class progress : std::uint8_t {

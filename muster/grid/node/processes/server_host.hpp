@@ -25,7 +25,8 @@ class server_host {
     bool allows_root{false};                   ///< IceGrid.Node.AllowRunningServersAsRoot
     std::uint64_t output_bytes_max{0};         ///< the size limit of each file in `output_directory`; 0: no limit
     std::string copier_program{};              ///< the executable for `output_copier`; empty disables the copier
-    /// The directory whose environment files the node may read with its own rights, instead of the server's.
+    /// The directory whose environment files the node may read with its own rights, instead of the server's. This
+    /// applies only to files directly in it, and only if no other user may write there.
     std::filesystem::path environment_folder{};
     std::chrono::seconds output_kept_time{};  ///< how long to keep the output of removed servers; 0: forever
     std::string agent_url{};                  ///< the default value of MUSTER_ADDR for servers

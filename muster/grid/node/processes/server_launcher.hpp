@@ -24,7 +24,8 @@ class server_launcher {
     std::string output_directory{};  ///< the absolute path of the directory for output files, or empty
     std::uint64_t output_bytes_max{0};
     std::string copier_program{};  ///< if empty, all servers write directly to their output files
-    /// The directory whose environment files the node may read with its own rights, instead of the server's.
+    /// The directory whose environment files the node may read with its own rights, instead of the server's. This
+    /// applies only to files directly in it, and only if no other user may write there.
     std::filesystem::path environment_folder{};
     std::string agent_url{};  ///< the default value of MUSTER_ADDR for servers
   };

@@ -17,7 +17,7 @@ enum class server_fault : std::uint8_t { none, fails_to_start, keeps_crashing };
 struct server_failure {
   std::int64_t time_ms{0};  ///< 0 if the server has never failed
   std::string cause{};
-  std::string output{};  ///< the last lines of the server's log or error output, if that is a file
+  std::string output{};  ///< the last lines of the server's combined output or stderr, if that is a file
 
   friend bool operator==(const server_failure&, const server_failure&) = default;
 };
@@ -29,7 +29,7 @@ struct server_condition {
   server_failure last_failure{};
   std::string install_failure{};
   std::string check_failure{};  ///< empty while the server passes its `Muster.Check`, or has none
-  bool is_withdrawn{false};     ///< temporarily out of its replica groups; see `withdraw_server`
+  bool is_withdrawn{false};     ///< only a last resort for its replica groups; see `withdraw_server`
   bool awaits_check{false};     ///< the server has a `Muster.Check`, and this process has not passed it yet
 
   friend bool operator==(const server_condition&, const server_condition&) = default;

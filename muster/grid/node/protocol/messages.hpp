@@ -46,7 +46,7 @@ inline constexpr std::uint32_t version_with_revocations = 7;
 inline constexpr std::uint32_t version_with_environment_files = 7;
 /// From this version on, `missing_changes` includes the names under which clients find the servers (`kept_names`).
 inline constexpr std::uint32_t version_with_kept_names = 8;
-/// From this version on, a replica can tell an agent whether the replica is stale (`agents::standing`).
+/// From this version on, a replica can tell an agent whether the replica may be missing changes (`agents::standing`).
 inline constexpr std::uint32_t version_with_standing = 8;
 /// From this version on, reports carry `unplanned_ends`, and a node sends its `usage_report`.
 inline constexpr std::uint32_t version_with_usage = 8;
@@ -219,9 +219,9 @@ struct agent_data {
   bytes content{};
 };
 
-/// Reports a problem: the node has reached a replica of another grid, or a stale master, or a stale clone of a replica.
-/// The node tells that replica and those of its own grid, and repeats the message while the problem lasts. Needs
-/// `version_with_members`.
+/// Reports a problem: the node has reached a replica of another grid, a stale master, or a stale replica that runs on a
+/// restored or cloned database. The node tells that replica and those of its own grid, and repeats the message while
+/// the problem lasts. Needs `version_with_members`.
 struct complaint {
   std::string text{};  ///< describes the problem and its fix for the operator; empty clears the problem
 };
