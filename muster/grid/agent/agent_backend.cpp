@@ -74,8 +74,8 @@ result<bool> agent_backend::can_answer(const consul::query& asked) {
   if (const auto& near = asked.wanted.near; !near.empty() && near != consul::own_node) {
     const auto of_hosts = known->of_topic(agents::all_hosts);
     agent_.want(std::string{agents::all_hosts}, of_hosts == agents::coverage::known);
-    // Wait for the list of hosts if a replica is about to send it, but do not fail without it. It is needed only to
-    // sort by nearness, and an unsorted answer is still useful.
+    // Wait for the list of hosts if a replica is about to send it, but do not fail without it. Without the zone of the
+    // node `near`, the order by nearness is less accurate, but the answer is still useful.
     if (of_hosts != agents::coverage::unknown) found = std::max(found, of_hosts);
   }
   if (found != agents::coverage::unknown) return found == agents::coverage::known;

@@ -8,7 +8,7 @@
 
 namespace muster::local_locator {
 
-/// The port that the local locator has chosen because its configured port was taken. It is saved in the file
+/// The port that the local locator has chosen because its configured port was taken, or was 0. It is saved in the file
 /// `locator-port`.
 struct port_choice {
   std::uint16_t wanted{0};  ///< the port that was configured when the choice was made

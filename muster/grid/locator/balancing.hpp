@@ -25,7 +25,7 @@ namespace muster::locator {
 struct selection {
   /// The active members that form the answer. Their number is at most the group's `n-replicas`.
   boost::container::small_vector<catalog::proxy_view, 8> proxies;
-  /// The members to activate before answering. Empty unless the request should wait for an inactive member.
+  /// The candidates for the answer, active or not. Empty unless the request should wait for an inactive member.
   activation_candidates to_activate;
 };
 

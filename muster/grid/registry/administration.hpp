@@ -149,8 +149,8 @@ class administration : public std::enable_shared_from_this<administration> {
 
   /// Makes the replicas forget the replica `name`. Fails if that replica is unknown or still running.
   void forget_replica(const requester& caller, const std::string& name, done answer) const;
-  /// Makes the registry forget the agent `name`. Fails if that agent is still running, or if servers are deployed on
-  /// it.
+  /// Makes the replicas forget the missing agent `name`. Fails if that agent is unknown or still running, or if servers
+  /// are deployed on it.
   void forget_agent(const requester& caller, const std::string& name, done answer) const;
   /// Makes the replica `name` the master; see `role_keeper::promote`.
   void promote_replica(const requester& caller, const std::string& name, bool force, done answer) const;

@@ -46,7 +46,8 @@ class agent_registry {
   /// Sets the handler of the agents' HTTP requests. Call it before the replica starts. `take` must not block.
   void offer_routes(std::function<void(agent_call)> take) { routes_ = std::move(take); }
 
-  /// Starts the period in which this replica waits for agents to connect. Call it when the replica begins to serve.
+  /// Starts the period in which this replica waits for agents to connect, unless `is_new_grid`. Call it when the
+  /// replica begins to serve.
   void handle_serving(bool is_new_grid) {
     hub_.handle_serving(is_new_grid, ports_.strand.now(), old_sessions_end_, roster_.expected());
   }

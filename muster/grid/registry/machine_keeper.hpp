@@ -28,7 +28,7 @@ class machine_keeper {
   machine_keeper(kept_file file, ports dependencies);
 
   void handle_node(const deployment::node_news& news);
-  /// Records the machine of another replica that has connected to this one.
+  /// Records the machine of another replica that has introduced itself, whichever side opened the connection.
   void handle_replica(const std::string& name, const trust::peer& origin);
   /// Updates the list of machines from `state`, and saves it when that is due. Call it in each turn, and at
   /// `next_deadline`.

@@ -25,8 +25,8 @@ struct database_past {
   /// acknowledged changes.
   std::uint64_t last_forced_term{0};
   bool is_lost{false};  ///< a corrupt database was lost, and no other has been copied yet
-  /// True if this master started on a restored or copied database. It stays true across restarts until the database
-  /// changes.
+  /// True if this master started on a restored or copied database. After a restart, it stays true only until the
+  /// database changes.
   bool is_just_restored{false};
   /// The database was restored, and its replica has since neither become the master nor caught up with one.
   bool awaits_role{false};

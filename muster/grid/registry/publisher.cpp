@@ -58,8 +58,8 @@ void publisher::start(observer on_published) {
       known_replicas.end()) {
     last_master_name_ = config::master_replica_name;
   }
-  // Improve the guess of the last master: take the most recently seen replica that has announced a list of slaves, as
-  // only masters do. The most recent replica comes last.
+  // Improve the guess of the last master: only a master announces a list of slaves. If several replicas have done so,
+  // take the one whose announcement changed most recently, which comes last.
   for (const auto& known : known_replicas) {
     const bool was_master = !decode_replica_endpoints(known.endpoints).value_or(replica_endpoints{}).slaves.empty();
     if (was_master && driver_.replica().meta().last_role == replication::role::slave) last_master_name_ = known.name;

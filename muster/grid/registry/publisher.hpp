@@ -38,8 +38,9 @@ class publisher {
   }
 
   void republish();
-  /// Publishes a new state if the replication core's `trouble` text, which tells the operator what is wrong, has
-  /// changed. The core does not signal such a change, so call this whenever it has handled input.
+  /// Publishes a new state if the replication core's status has changed, such as whether it is stale or partitioned, or
+  /// its `trouble` text for the operator. The core does not signal such a change, so call this whenever it has handled
+  /// input.
   void republish_if_trouble_changed();
   /// Publishes a new list of the active replicas.
   void set_replicas(std::shared_ptr<const replication::replica_set> replicas);

@@ -29,11 +29,12 @@ struct replica_endpoints {
   /// The user who has begun or resumed each of `driven_rollouts`, in the same order. Release 0.2.0 sends none.
   std::vector<std::string> rollout_users{};
   bool refuses_changes{false};  ///< this master cannot acknowledge changes now; release 0.2.0 does not send it
-  // Maps each slave that a master knows to the reason why the master rejects it, or to an empty string. Releases before
-  // 0.4.0 do not send `slaves`, `roster` and `disputes`.
+  // Maps each slave that a master remembers or rejects to the reason for the rejection, or to an empty string. Releases
+  // before 0.4.0 do not send `slaves`, `roster` and `disputes`.
   std::map<std::string, std::string> slaves{};
   agents::roster_summary roster{};
-  /// The unresolved data conflicts with other replicas. Maps a replica's name to a message for the operator.
+  /// The replicas whose data or role conflicts with this replica's. Maps a replica's name to a message for the
+  /// operator.
   std::map<std::string, std::string> disputes{};
   trust::revocations revoked{};  ///< the revoked certificates; releases before 0.5.0 do not send them
   /// The first file of diverged changes (changes that this replica dropped because its master lacked them) that an

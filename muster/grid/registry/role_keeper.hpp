@@ -36,7 +36,8 @@ class role_keeper {
 
   /// Makes the replica `name` the master; see `replica::handle_promotion`. In addition, it fails:
   /// - if a replica is too old for an online promotion, or too old to take over a running rollout;
-  /// - without `force`, if a node has seen changes that this replica lacks.
+  /// - without `force`, if a node has seen changes that this replica lacks;
+  /// - without `force`, if the master works and `name` has a failing disk or an invalid certificate.
   void promote(const std::string& name, bool force, change_done answer);
   /// Makes this empty replica the master of a new grid. `replica::handle_bootstrap` lists the errors.
   void bootstrap(bool force, change_done answer);
@@ -74,7 +75,8 @@ class role_keeper {
   const ports ports_;
   const duration arrival_timeout_;
   /// The time by which all nodes have noticed a power loss and reboot of this machine, because their old sessions have
-  /// timed out. Before then, a node may not have tried to reconnect. (The monotonic clock starts at boot.)
+  /// timed out. Before then, a node may not have tried to reconnect. The value is capped at 30 s after the boot, when
+  /// the monotonic clock starts.
   const instant old_sessions_end_;
   decltype(deployment::grid_state::missing_changes) heard_from_nodes_;
   instant nodes_arrive_at_{instant_never};

@@ -69,8 +69,8 @@ class rollout_keeper {
   void refuse_after_barrier(error cause, const done& answer);
 
   void keep_watching();
-  /// Takes over each rollout that the database lists as running but that has no `rollout_driver` here. Returns whether
-  /// the database lists any running rollout.
+  /// If this replica is a master that can store changes, takes over each rollout that the database lists as running but
+  /// that has no `rollout_driver` here. Returns whether the database lists any running rollout.
   bool adopt_running(const published_state& state);
   void close();
 

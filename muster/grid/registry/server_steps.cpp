@@ -165,8 +165,8 @@ void reinstate(service& replica, const std::string& server, duration delay, cons
       is_withdrawn&& delay > duration{} ? if_still_withdrawn() : then();
     });
   };
-  // Retry every second while the server is still out of service discovery. A node before 0.7.0 cannot end a withdrawal
-  // early, so there the server returns only after the original delay.
+  // `prove` ends a withdrawal only after its delay, so retry every second while the server is still withdrawn. A node
+  // before 0.7.0 cannot end a withdrawal early, so there the server returns only after the original delay.
   const auto retry_later = [=, &replica] {
     constexpr duration pause = std::chrono::seconds{1};
     withdraw(replica, server, pause, [=, &replica] { reinstate(replica, server, delay - pause, then); });

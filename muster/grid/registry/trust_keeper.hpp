@@ -27,9 +27,10 @@ struct trust_ports {
   std::function<bool()> is_refused{[] { return false; }};
 };
 
-/// Manages a replica's certificate revocations. It accepts them from an operator and from server agents that are not
-/// revoked. It enforces and stores them, and only then passes them to the other replicas and its nodes. Use it only on
-/// the replica's strand, except that any thread may call `revoke` and `handle_replica`.
+/// Manages a replica's certificate revocations. It accepts them from an operator and from machines whose certificates
+/// have the server role and are not revoked. It enforces and stores them, and only then passes them to the other
+/// replicas and its nodes. Use it only on the replica's strand, except that any thread may call `revoke` and
+/// `handle_replica`.
 class trust_keeper {
  public:
   struct ports {

@@ -26,10 +26,12 @@ struct machine {
 [[nodiscard]] result<void> may_call(const config::ip_address& target, const catalog::check_origin& origin,
                                     const machine& own, const config::service_settings& settings);
 
-/// The targets that an agent's health checks must not connect to.
+/// The targets that an agent's health checks must not connect to. The arbiter is forbidden even if a caller on the
+/// agent's machine has registered the check.
 struct forbidden_targets {
   std::vector<std::string> arbiter_urls{};
-  /// The agent's own HTTP ports. A health check that called them would get the rights of a local caller.
+  /// The agent's own HTTP ports. A health check that called them would get the rights of a local caller, so only a
+  /// local caller may register one.
   std::vector<std::uint16_t> own_ports{};
 };
 

@@ -17,7 +17,7 @@ inline constexpr std::string_view address_check_id = "machineAddress";
 /// Fails with `not_found` if the edit reports on a check that has no TTL.
 [[nodiscard]] result<void> check_report(const catalog::state& stored, const catalog::service_edit& edit);
 
-/// Whether the edit is a removal. Such an edit counts as successful if its target does not exist.
+/// Whether the edit is a removal. Such an edit has reached its goal if its target does not exist.
 [[nodiscard]] bool is_removal(const catalog::service_edit& edit);
 
 }  // namespace muster::services

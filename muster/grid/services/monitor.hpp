@@ -112,8 +112,8 @@ class monitor {
   /// The next timer of each check, earliest first. A timer that fires early is harmless, so a TTL renewal does not
   /// reschedule it.
   std::map<std::pair<instant, std::uint64_t>, watch*> timers_;
-  std::map<std::string, std::size_t>
-      pending_proposals_;  ///< the number of pending proposals for each instance or adapter
+  /// The number of pending proposals for each instance or adapter.
+  std::map<std::string, std::size_t> pending_proposals_;
   silence_count of_ttls_;
   silence_count of_probes_;
   std::size_t running_probes_{0};

@@ -40,7 +40,7 @@ class silence_count {
 
   [[nodiscard]] bool is_widespread() const noexcept { return is_widespread_; }
   /// When the last mass outage of checks ended, or `restart` was last called. Only the time since then counts towards
-  /// the removal of an unresponsive instance.
+  /// the removal of a critical instance, but that postpones the start of the count by at most `memory`.
   [[nodiscard]] instant calm_since() const noexcept { return calm_since_; }
 
  private:

@@ -48,8 +48,8 @@ struct instance {
   services::verdict verdict{};
   std::string node{};  ///< the name of a grid node, or of a cluster node
   std::string server{};
-  /// If true, this instance's failure does not raise the problem `service_unavailable`, because it starts on demand or
-  /// its replica group already reports a problem.
+  /// If true, the problem `service_unavailable` is suppressed for the whole service, because this instance starts on
+  /// demand, or belongs to a replica group, whose problems are reported separately.
   bool may_fail{false};
   std::vector<transition> history{};  ///< the last changes of status that this replica has seen; never empty in a view
   /// Null unless the instance is on an agent's machine or on an external host.
@@ -119,7 +119,7 @@ struct view {
   catalog::named_map<service> by_name{};  ///< by name in lower case
   std::uint64_t index{1};
   std::uint64_t catalog_index{1};  ///< rises with every change except changes of health
-  std::uint64_t absence_index{1};  ///< the version reported for unknown services; rises when one is removed
+  std::uint64_t absence_index{1};  ///< the version reported for unknown services; rises when a service is removed
   services::claims claims{};       ///< the reserved names and ids; no instance in `by_name` conflicts with them
   catalog::named_map<std::shared_ptr<const catalog::host>> hosts{};  ///< by name in lower case
   catalog::named_map<outline> outlines{};                            ///< by name in lower case; empty at a replica

@@ -24,8 +24,9 @@ class view_editor {
   [[nodiscard]] const instance* find(const place& at) const { return view_.find(at); }
   [[nodiscard]] services::claims& claims() noexcept { return view_.claims; }
 
-  /// Adds or replaces an instance. `now_ms` is recorded as the time of a status change. Returns true if the instance is
-  /// new, or if its catalog entry (not just its health) has changed.
+  /// Adds or replaces an instance. A status change is recorded with the time `now_ms`, except that a registered
+  /// instance that is new or has no host uses its record's `since_ms`. Returns true if the instance is new, or if its
+  /// catalog entry (not just its health) has changed.
   bool put(const place& at, instance next, std::int64_t now_ms);
   void erase(const place& at);
   /// Changes the capitalisation of a service's name to that of `name`.

@@ -21,8 +21,8 @@ using warning_done = std::function<void(const result<std::string>&)>;
 /// Looks for signs that a server is unusable although its check has just passed: it does not listen at the address that
 /// service discovery gives out, or the check is redirected to a page that fails. Connects only to this machine.
 ///
-/// `done` gets a one-sentence warning, or an empty string. The threading rules of `check_runner`'s callbacks apply to
-/// it.
+/// `done` gets a one-sentence warning, or an empty string, or an error (see `listing::is_binding`). The threading rules
+/// of `check_runner`'s callbacks apply to it.
 void find_check_warning(check_runner& runner, const descriptor::health_check& passed, const listing& listed,
                         const warning_done& done);
 

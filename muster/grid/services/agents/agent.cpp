@@ -15,8 +15,8 @@ namespace {
 constexpr duration start_time_max = std::chrono::seconds{6};
 constexpr duration confirmation_wait_max = std::chrono::milliseconds{250};
 constexpr duration topic_sweep_interval = std::chrono::minutes{1};
-/// The delay before the agent reconnects to a replica that has rejected it. The delay is long, because each new session
-/// needs a full report.
+/// The delay before the agent reconnects to a replica that has rejected it, since a rejection may be temporary. The
+/// delay is long, because each new session needs a full report.
 constexpr duration session_retry_delay = std::chrono::seconds{30};
 /// How long lookups wait for a replica before the agent answers from its saved data. This must be less than the three
 /// seconds that a DNS query may wait.
@@ -163,8 +163,8 @@ void agent::follow_source(instant now) {
 void agent::note_contact(instant now) {
   if (replicas_.is_source_heard()) is_cut_off_ = replicas_.is_source_cut_off();
   const bool is_source_usable = replicas_.is_source_heard() && !is_cut_off_ && !replicas_.is_source_outdated();
-  // After the agent has lost the replica that it reads from, its data counts as stale until a replica has sent all of
-  // it again.
+  // Once the agent's data is stale, it counts as stale until the replica from which the agent reads is usable and has
+  // sent all of that data.
   const bool has_source = is_source_usable && (has_source_ || mirror_.is_current());
   if (has_source || has_source_) last_contact_ = replicas_.last_contact();
   if (std::exchange(has_source_, has_source) && !has_source) {

@@ -7,8 +7,8 @@
 namespace muster::agents {
 namespace {
 
-/// A starting replica stops waiting for agents when none has connected for this long. That is enough, because a
-/// disconnected agent retries at least once a second.
+/// A starting replica stops waiting for agents when none has connected for this long, unless an expected agent is still
+/// missing. That is enough, because a disconnected agent retries at least once a second.
 constexpr duration arrival_gap_max = std::chrono::seconds{2};
 /// How long to wait for an expected agent, which may be busy. This must be less than the six seconds that the other
 /// agents wait for the replica.

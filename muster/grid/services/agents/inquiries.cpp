@@ -13,8 +13,9 @@ namespace {
 /// How long a replica needs to notice that it is partitioned, given that its sessions time out up to a second apart.
 constexpr duration cut_off_notice_time = std::chrono::milliseconds{1500};
 constexpr duration witness_wait_max = std::chrono::seconds{6};
-/// How long a replica must report a machine as alive with an older incarnation before the agent believes it. A dead
-/// process is never reported as alive for this long, so the process must be a new one whose clock was set back.
+/// How long a replica must report a machine as alive with an older incarnation before the agent believes it, unless the
+/// agent already shows that machine as unresponsive. A dead process is never reported as alive for this long, so the
+/// process must be a new one whose clock was set back.
 constexpr duration incarnation_proof_time = std::chrono::seconds{10};
 /// How long the hashes of two replicas' agent lists must differ before the agent requests the full lists. Brief
 /// differences are normal: replicas notice an arrival or a failure at different times, and report only once a second.

@@ -258,7 +258,7 @@ struct outgoing {
 [[nodiscard]] result<stored_knowledge> decode_stored_knowledge(byte_view input);
 
 /// Hashes an agent's name. Every release must compute the same value, because digests from different replicas are
-/// compared.
+/// compared, and the node id that Consul's clients see is derived from it.
 [[nodiscard]] std::uint64_t hash_of_name(std::string_view name);
 
 /// Returns the host with a new check `serfHealth`, from which Consul's clients learn whether an agent is alive.

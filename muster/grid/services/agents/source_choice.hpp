@@ -56,7 +56,7 @@ class source_choice {
   /// a replica responds but cannot serve yet, or sessions are just opening.
   [[nodiscard]] instant witnesses_due_at(instant now) const;
   /// The replica from which the agent reads. An unresponsive one is kept while there is no alternative. When it
-  /// responds again, it competes with the other replicas as if it were new.
+  /// responds again, it competes with the other replicas as if it had just reconnected.
   [[nodiscard]] std::optional<link_id> source() const noexcept { return source_; }
   /// Whether the replica from which the agent reads was responding at the last `advance`.
   [[nodiscard]] bool is_source_heard() const noexcept { return is_source_heard_; }
