@@ -25,8 +25,8 @@ class admission {
 
   // --- from any thread ---
 
-  /// Counts a request that enters the mailbox; call `handle_left` when it leaves. Returns false, and counts nothing, if
-  /// the request would probably expire in the mailbox.
+  /// Admits a request to the mailbox, and counts it if it has a deadline; call `handle_left` when it leaves. Returns
+  /// false, and counts nothing, if the request would probably expire in the mailbox.
   [[nodiscard]] bool try_enter(request_record& request, const actor_executor& clock);
   /// Counts a remote request as queued again, when it returns to the mailbox after being decoded.
   void handle_decoded(const request_record& request) noexcept {
@@ -45,7 +45,7 @@ class admission {
   [[nodiscard]] std::optional<dead_letter_reason> judge(request_record& request, const message_type& type,
                                                         const actor_executor& executor);
   /// Records that a request has waited in the mailbox too long to be answered in time. With `shedding::early`, the
-  /// actor then counts as overloaded.
+  /// actor then counts as overloaded if other requests with a deadline are still queued.
   void handle_missed(const request_record& request) noexcept;
 
   /// Records that the actor's constructor or `on_start` has called `run_blocking`.

@@ -15,8 +15,8 @@ struct ask_origin {
   /// Returns the origin for an ask that this thread makes now. It is empty outside an actor's turn.
   [[nodiscard]] static ask_origin here();
 
-  // These functions report each ask of the handler, and how long it waited in other actors' mailboxes, for load
-  // shedding.
+  // These functions report the handler's asks, and how long they waited in other actors' mailboxes, for load shedding.
+  // Only requests that declare a `reply` type are reported.
   void handle_call_sent() const noexcept;
   void handle_call_ended(duration queued_time) const noexcept;
   void handle_call_failed(const error& cause) const noexcept;

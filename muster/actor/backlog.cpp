@@ -8,10 +8,10 @@ namespace muster::actor_kernel {
 duration wait_limit::of(const request_record& request, instant now) const noexcept {
   const duration left = request.time.deadline - now;
   // During an overload, allow only a shorter wait. Exempt a request whose timeout is more than twice that of every
-  // request that has missed its deadline.
+  // request that has missed its deadline in this overload.
   const bool is_strict = request.time.timeout() / 2 <= missed_timeout_.load(std::memory_order_relaxed);
-  // A request that a handler sends (a nested request) may wait longer than a new one, because rejecting it would waste
-  // work that was already accepted.
+  // A nested request, such as one from the handler of another request, may wait longer than a new one. Rejecting it
+  // would waste work that was already accepted.
   if (request.is_nested()) return is_strict ? left - left / 4 : left;
   return is_strict ? left / overloaded_divisor_ : left - left / 16;
 }

@@ -16,8 +16,8 @@ namespace muster::actor_kernel {
 /// drops.
 class wait_limit {
  public:
-  /// While the queue is overloaded, a new request may wait only for 1/`overloaded_divisor` of the time until its
-  /// deadline.
+  /// While the queue is overloaded, a request that is not nested (see `request_record::is_nested`) may wait only for
+  /// 1/`overloaded_divisor` of the time until its deadline.
   explicit wait_limit(std::uint8_t overloaded_divisor) noexcept : overloaded_divisor_{overloaded_divisor} {}
 
   [[nodiscard]] bool is_overloaded() const noexcept {

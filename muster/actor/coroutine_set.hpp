@@ -49,7 +49,8 @@ class coroutine_set {
   [[nodiscard]] bool interleaves() const noexcept { return size_max_ > 1; }
   /// The lowest nesting depth that any of the coroutines gives its asks, or 0 if there is no coroutine.
   [[nodiscard]] std::uint8_t ask_depth_min() const noexcept;
-  /// True if every coroutine is in a long sleep or has long been waiting for an answer. `times` sets the thresholds.
+  /// True if every coroutine has stalled, as `stop_schedule` defines it: it sleeps until after `times.drained_by`, or
+  /// has waited `times.stall_time` for an answer. A coroutine that awaits another coroutine is ignored.
   [[nodiscard]] bool has_stalled(const stop_schedule& times, instant now) const noexcept;
   /// Destroys all coroutines, and returns their number.
   std::size_t destroy_all() noexcept;

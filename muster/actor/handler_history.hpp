@@ -34,16 +34,17 @@ class handler_history {
     return now < judges_all_until_.load(std::memory_order_relaxed);
   }
 
-  /// Returns true if the request should be rejected because recent handler times predict that it would wait too long
-  /// for its deadline. `type` is the request's message type, or null if the work is the start of a new actor instance.
+  /// Returns true if the request should be rejected because it would probably miss its deadline. This considers the
+  /// wait for a blocking thread, the waits of the handler's asks, and the handler's recent durations. `type` is the
+  /// request's message type, or null if the work is the start of a new actor instance.
   [[nodiscard]] bool refuses(const request_record& request, const message_type* type, const actor_executor& executor,
                              instant now);
 
   /// Records that the handler for `type` has called `run_blocking`. A null `type` stands for the start of the actor.
   void handle_blocking(const message_type* type);
   void handle_answered(const request_record& request, instant now);
-  /// Records that a request has waited too long to be answered in time. This lowers the accepted wait for a blocking
-  /// thread.
+  /// Records that a request has waited in its mailbox too long to be answered in time. This lowers the accepted wait
+  /// for a blocking thread.
   void handle_missed(const request_record& request) noexcept { blocking_limit_.handle_missed(request); }
   void handle_call_refused(const request_record& request) noexcept { calls_limit_.handle_missed(request); }
 
@@ -74,11 +75,11 @@ class handler_history {
 
   guarded<std::vector<entry>> entries_;
   std::atomic<instant> judges_all_until_{instant::min()};  // written under the lock of `entries_`
-  /// Limits the wait for a blocking thread. During an overload it is a quarter of the request's remaining time, because
-  /// a request often makes several blocking calls in a row.
+  /// Limits the wait for a blocking thread. During an overload, a request that is not nested may wait only a quarter of
+  /// its remaining time, because a request often makes several blocking calls in a row.
   wait_limit blocking_limit_{/*overloaded_divisor=*/4};
-  /// Limits how long a handler's own asks may wait in other actors' mailboxes. It is stricter than those actors' limit,
-  /// so that a request is rejected before its handler starts, and not halfway through.
+  /// Limits the predicted wait of a handler's own asks in other actors' mailboxes. It is stricter than those actors'
+  /// limit, so that a request is rejected before its handler starts, and not halfway through.
   wait_limit calls_limit_{/*overloaded_divisor=*/3};
 };
 

@@ -32,8 +32,8 @@ class handler_run final : public boost::intrusive_ref_counter<handler_run, boost
     instant deadline{instant_never};
   };
 
-  /// Starts timing the handler, as part of the current trace. It also calls `trace_hooks::on_start`, which may replace
-  /// that trace.
+  /// Starts timing the handler. If there is a current trace and the actor is below /user, it also calls
+  /// `trace_hooks::on_start`, which may replace that trace.
   handler_run(cell& actor, const subject& work);
   handler_run(const handler_run&) = delete;
   handler_run& operator=(const handler_run&) = delete;
@@ -45,7 +45,7 @@ class handler_run final : public boost::intrusive_ref_counter<handler_run, boost
   void finish(request_outcome outcome) noexcept;
 
  private:
-  // Tracing is rare, so these two functions are not inlined into the hot path that runs for every measured message.
+  // Only traced messages need these two functions, so they are not inlined into the path of every measured message.
   [[gnu::noinline]] void begin_span(const message_type& type, duration wait_time);
   [[gnu::noinline]] void end_span(request_outcome outcome, duration handler_time) noexcept;
   template <typename Hook>

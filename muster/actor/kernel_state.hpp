@@ -106,16 +106,18 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   // The following members are used by `settle`.
   /// The actors below /user that are busy or may have coroutines, oldest first.
   [[nodiscard]] std::vector<boost::intrusive_ptr<cell>> active_user_actors(placed_actors placed) const;
-  /// True while a graceful stop (`settle`) waits for open requests to finish. New requests from other nodes are then
-  /// rejected, so that they go to another instance of the service.
+  /// True while a graceful stop (`settle`) waits for accepted work to finish. Other nodes' new requests to paths below
+  /// /user are then rejected, so that they go to another instance of the service.
   [[nodiscard]] bool is_settling() const noexcept { return settlers.load(std::memory_order_relaxed) != 0; }
   /// Returns the deadlines of the shutdown in progress. If there is none, returns those of a shutdown that would start
   /// now.
   [[nodiscard]] stop_schedule stop_times(std::optional<duration> timeout = {}) const;
   std::atomic<std::size_t> settlers{0};
-  std::atomic<std::size_t> owed_answers{0};  ///< the number of requests from other nodes that still await an answer
+  /// The number of unanswered requests from other nodes that a graceful stop waits for; see
+  /// `remote_target::handle_ref_received`.
+  std::atomic<std::size_t> owed_answers{0};
 
-  /// Starts the shutdown and returns immediately. `timeout` limits only the wait for open requests (`settle`), and
+  /// Starts the shutdown and returns immediately. `timeout` limits only the wait for accepted work (`settle`), and
   /// defaults to `options::shutdown_timeout`.
   void begin_shutdown(std::optional<duration> timeout = {});
   /// Sets a function that the first `begin_shutdown` calls. Set it before any other thread uses the system.
@@ -135,7 +137,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
 
   enum class phase : std::uint8_t {
     running,
-    leaving,  ///< actors run until other nodes stop sending and the open requests are finished
+    leaving,  ///< actors run until other nodes stop sending and the wait for accepted work (`settle`) has ended
     stopping_user,
     finishing_sends,  ///< the user actors' last messages are on their way to other nodes
     stopping_system,
@@ -143,7 +145,8 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   };
   struct directory {
     // All actors by path; the keys point into the cells. A path can occur more than once, because the child of a
-    // replaced parent instance may still be running when a new actor takes its name (`life_driver::is_superseded`).
+    // replaced parent instance may still be running when a new actor takes its name. At most one actor at a path is not
+    // superseded (see `life_driver::is_superseded`).
     std::unordered_multimap<std::string_view, boost::intrusive_ptr<cell>, path_hash> by_path;
     // These two lists hold only top-level actors.
     cell_list user_actors;

@@ -29,7 +29,8 @@ class envelope : public short_lived {
   /// True if even a full mailbox must accept this message, because its sender has obeyed backpressure and cannot resend
   /// it.
   [[nodiscard]] virtual bool has_credit() const noexcept { return false; }
-  /// True for an internal signal that must stay behind earlier messages while these wait for the actor to restart.
+  /// True for an internal signal that must stay behind earlier messages while these wait for the actor's next instance
+  /// to start.
   [[nodiscard]] virtual bool waits_with_messages() const noexcept { return false; }
   /// True for an internal signal that skips ahead of the messages that are waiting for the actor's coroutines to end.
   [[nodiscard]] virtual bool overtakes(const cell& /*to*/) const noexcept { return false; }

@@ -62,8 +62,9 @@ void remote_target::handle_ref_received() {
     decoding->reply_to_ = this;
   }
   if (owes_answer_.exchange(true, std::memory_order_relaxed)) return;
-  // Make a graceful stop wait for this request's answer, unless the request reached a singleton or an entity after the
-  // stop began. A steady stream of such requests would keep the stop from finishing.
+  // Make a graceful stop wait for this request's answer, unless the request reached a singleton or an entity while the
+  // stop was already waiting in `settle`. These actors still accept requests then, and a steady stream of such requests
+  // would keep the stop from finishing.
   delays_stop_ = asked_path_.empty() || !kernel_->is_settling();
   if (delays_stop_) ++kernel_->owed_answers;
 }

@@ -89,8 +89,8 @@ class remote_route {
   /// Tells other nodes to stop sending to this system, which is shutting down. Calls `on_done` once, on any thread,
   /// when those nodes no longer send or a timeout expires. `on_done` may run before this function returns.
   virtual void begin_leave(std::function<void()> on_done) { on_done(); }
-  /// Waits until the last messages of the stopped user actors have reached their nodes, and then calls `on_done`,
-  /// possibly on another thread or before this function returns.
+  /// Called after the user actors have stopped. Calls `on_done` once, on any thread, when their last messages have
+  /// reached their nodes or a timeout expires. `on_done` may run before this function returns.
   virtual void finish_sending(std::function<void()> on_done) { on_done(); }
 };
 
@@ -99,8 +99,9 @@ namespace actor_kernel {
 /// The path prefix of the refs that `ask` creates to receive the answer (`reply_to`).
 inline constexpr std::string_view ask_path_prefix = "/system/ask/";
 [[nodiscard]] std::string ask_path(std::uint64_t number);
-/// The name of the message that tells a remote asker that its `reply_to` will get no answer. The message holds the path
-/// of the singleton or entity that was asked, which may be empty, and optionally one byte with an `unanswered_reason`.
+/// The name of the message that tells a remote asker that this node's copy of its `reply_to` will not be answered (see
+/// `remote_target::handle_ref_received`). The message holds the path of the singleton or entity that was asked, which
+/// may be empty, and optionally one byte with an `unanswered_reason`.
 inline constexpr std::string_view unanswered_name = "muster.unanswered";
 /// Why a remote ask gets no answer. On the wire, more fields follow two of the values:
 /// - `refused`: the handler's `errc` (one byte), the error message, and the byte 1 if no handler has seen the request.

@@ -57,8 +57,8 @@ class request_record final : public boost::intrusive_ref_counter<request_record>
   const message_type* handled_type{nullptr};
   instant begun_at{instant_never};
   std::atomic<duration::rep> nested_wait{0};  ///< the total time that the handler's own asks spent queued
-  /// The peak number of the actor's unanswered asks (`handler_history::open_calls`), sampled whenever this request's
-  /// handler sent an ask.
+  /// The peak number of unanswered asks of the actor, or of all entities of its kind (`handler_history::open_calls`),
+  /// sampled whenever this request's handler sent an ask.
   std::atomic<std::uint32_t> open_calls_max{0};
   std::atomic<bool> has_refused_call{false};
 

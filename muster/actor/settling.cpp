@@ -10,8 +10,9 @@
 namespace muster::actor_kernel {
 namespace {
 
-/// How many times a graceful stop waits for the work that is currently open (one *round*). Several rounds are needed
-/// because handling a message may send another; each round follows such a chain by at least one actor.
+/// The maximum number of times that a graceful stop waits for the work that is currently open (one *round*). Several
+/// rounds are needed because handling a message may send another; each round follows such a chain by at least one
+/// actor.
 constexpr int settling_rounds_max = 8;
 /// How many consecutive checks (rounds) must find all actors idle before the wait ends. One is not enough, because an
 /// actor may get a message just after the round has found it idle.
@@ -19,7 +20,8 @@ constexpr int idle_rounds_needed = 2;
 constexpr duration poll_interval = std::chrono::milliseconds{5};
 
 /// The events of the `settler`, the actor that waits for open work during a graceful stop. A *round* waits until the
-/// current work is done. A *probe* only checks whether any coroutine is still making progress.
+/// current work is done. A *probe* does not wait for coroutines, and only looks for one that has not stalled (see
+/// `stop_schedule`).
 enum class settling_event : std::uint8_t { round_ended, probe_due, probe_ended, timeout };
 
 struct settling_step {
@@ -145,8 +147,8 @@ class settler final : public actor<settling_step> {
     }
   }
 
-  /// Starts a check of whether any active actor has a coroutine that is still making progress. The check ends only when
-  /// each busy actor has handled its queued messages.
+  /// Starts a check of whether any active actor has a coroutine that has not stalled. The check ends only when each
+  /// busy actor has handled its queued messages.
   void begin_probe(context& self) const {
     const auto probe = std::make_shared<settling_round>(self.self(), settling_event::probe_ended);
     for (const auto& active : self.kernel_cell().kernel().active_user_actors(placed_)) {

@@ -18,7 +18,7 @@ struct stop_schedule {
 
   duration total;
   duration stall_time;
-  instant patient_until;  ///< when the stop gives up on work that makes no progress
+  instant patient_until;  ///< when the stop gives up on work that has stalled
   instant settled_by;     ///< when the actors are asked to stop, even if some are still busy
   instant drained_by;     ///< when the remaining coroutines and queued messages are dropped
 };

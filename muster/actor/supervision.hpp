@@ -27,7 +27,7 @@ struct supervision {
   duration backoff{0};
   bool is_unchosen{false};  ///< internal: true if the user left `spawn_options::on_failure` at its default
   /// Internal: if true, an instance that has thrown an exception is kept until its other coroutines have finished. It
-  /// is set for services that are started with `offer`.
+  /// is set for services that are started with `offer`, unless the program has configured a stop or a backoff.
   bool spares_coroutines{false};
 };
 

@@ -8,6 +8,7 @@
 # 9 __FILE__
 // clang-format on
 
+// Warnings for mistakes that earlier releases accepted.
 namespace muster::actor_kernel {
 
 template <typename View>

@@ -34,8 +34,9 @@ class work_state {
     waiter->context.trace.swap(owner_->work().trace);
     waiters_.push_back(waiter);
   }
-  /// True if a graceful stop should stop waiting for this work; see `stop_schedule`. Always true if the work is a
-  /// coroutine, because what that coroutine awaits is checked separately.
+  /// True if this work has stalled (see `stop_schedule`), so that a graceful stop waits for it only until
+  /// `times.patient_until`. Always true if the work is a coroutine, because what that coroutine awaits is checked
+  /// separately.
   [[nodiscard]] bool has_stalled(const stop_schedule& times, instant now) const noexcept {
     return is_coroutine || (!is_done_ && (sleeps_until > times.drained_by || asked_at <= now - times.stall_time));
   }

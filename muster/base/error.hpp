@@ -24,7 +24,7 @@ enum class errc {
   limit_exceeded,     ///< a limit of this process was reached; the message names it
   storage_full,       ///< the disk or the database's memory map is full; nothing was changed
   io_error,           ///< I/O failed; a failed database write leaves an unknown state, so the process must exit
-  corrupt,            ///< stored or received bytes are malformed
+  corrupt,            ///< stored or received bytes are corrupt or malformed
   incompatible,       ///< the data or the peer uses a version, format or message type that does not match
   unsupported,        ///< this version of Muster recognises the feature but does not offer it
 };

@@ -25,10 +25,10 @@ struct options {
   std::string key_file{};       ///< the private key for `cert_file`, as unencrypted PEM
   std::string user{};           ///< the user name for etcd
   std::string password_file{};  ///< the file with that user's etcd password
-  /// The bearer token for Kubernetes; without `cert_file`, it defaults to the service account's token.
+  /// The file with the bearer token for Kubernetes. Without `cert_file`, it defaults to the service account's file.
   std::string token_file{};
-  /// The timeout of each request to the arbiter. If left at its default, it is capped at a third of the lease's
-  /// duration.
+  /// The timeout of each request to one of the `endpoints`. If left at its default, it is capped at a third of the
+  /// lease's duration.
   duration timeout{std::chrono::seconds{2}};
 
   friend bool operator==(const options&, const options&) = default;

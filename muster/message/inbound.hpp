@@ -78,8 +78,8 @@ template <sendable A>
   return decode_and_deliver<A>(system, to, content, nullptr);
 }
 
-/// Registers the message type A for decoding before `main`, provided that the program refers to `is_registered`
-/// anywhere.
+/// Registers the message type A for decoding during static initialisation, provided that the program refers to
+/// `is_registered` anywhere.
 template <sendable A>
 struct inbound_registration {
   static inline const bool is_registered =
@@ -93,7 +93,7 @@ template <typename M>
 void make_decodable() noexcept {
   const auto add_type = []<typename A>(std::type_identity<A>) {
     if constexpr (sendable<A>) {
-      // Take the variable's address to instantiate it. Its initialiser then registers the type before `main`.
+      // Take the variable's address to instantiate it. Its initialiser then registers the type.
       static_cast<void>(&inbound_registration<A>::is_registered);
     }
   };

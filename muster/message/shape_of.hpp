@@ -45,7 +45,8 @@ void describe_members(shape_writer& out, std::index_sequence<Indices...> /*membe
   (describe<encoding::message, member_type<Indices, T>>(out), ...);
 }
 
-/// Appends a description of how T's members are encoded to `out`, without the length prefix that precedes them.
+/// Appends a description of the content of T's length-prefixed block to `out`. That content is T's members, or what T's
+/// codec writes.
 template <typename T>
 void describe_content(shape_writer& out) {
   if constexpr (kind_of<T>() == kind::aggregate) {

@@ -46,7 +46,7 @@ class extrapolated_clock {
 
   std::uint64_t anchor_cycles_{0};
   instant anchor_time_{};
-  duration time_of_cycles_max_{0};  // how long `cycles_max` cycles take; 0 until that is measured
+  duration time_of_cycles_max_{0};  // how long `cycles_max` cycles take; 0 while that is unknown
 };
 
 /// Returns a thread-safe clock for metrics. On x86-64 it is the fast `extrapolated_clock`, provided that Linux itself

@@ -22,8 +22,7 @@ class turn_chain {
     user_slot,    ///< a pool thread that may run user code: all but `blocking` and `own_thread` turns
     sender,       ///< a thread that is sending a message to an actor: system turns only
   };
-  /// The most turns that run directly after each other on one thread. The next turn goes to the back of the pool's
-  /// queue.
+  /// The most turns in one chain. After that many, the next successor goes to the back of the pool's queue.
   static constexpr int length_max = 8;
 
   /// Runs `first`, then the turn that it scheduled to run next (its successor), and so on. Increments `length` for each

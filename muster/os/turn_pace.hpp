@@ -14,12 +14,13 @@ class turn_pace {
  public:
   /// The minimum number of turns for a measurement.
   static constexpr std::uint64_t turns_min = 16;
-  /// Turns count as rapid if they take at most this long on average, which is about the time that a thread needs to
-  /// wake up.
+  /// Turns count as rapid if each busy thread starts them at most this far apart on average. This is about the time
+  /// that a thread needs to wake up.
   static constexpr duration rapid_turn_max{std::chrono::microseconds{10}};
 
-  /// Returns whether the turns since the last measurement took at most `rapid_turn_max` on average. `turns_started`
-  /// counts all turns so far. `busy_threads` is the number of threads that ran them.
+  /// Returns whether the turns since the last measurement were rapid (see `rapid_turn_max`), or false if there were
+  /// fewer than `turns_min`. `turns_started` counts all turns so far. `busy_threads` is the number of threads that ran
+  /// them.
   [[nodiscard]] bool judge_rapid(std::uint64_t turns_started, std::size_t busy_threads, instant now) noexcept {
     const std::uint64_t turns = turns_started - turns_judged_;
     if (turns < turns_min) return false;

@@ -53,7 +53,7 @@ class turn_schedule {
   /// The kind of slot (permission to run) that a thread holds during a turn. A `system` turn needs none. `lent` means
   /// that a long turn has given its shared slot to a waiting turn, but is still running.
   enum class slot : std::uint8_t { none, system, shared, lent, blocking };
-  /// The most long-running turns that may give up their slot so that other turns can start. Each costs one extra
+  /// The most long-running turns that may have lent their slots to other turns at the same time. Each costs one extra
   /// thread.
   static constexpr std::size_t lent_max = 256;
 
@@ -61,18 +61,18 @@ class turn_schedule {
       : shared_{.slots = shared_slots}, blocking_{.slots = blocking_slots} {}
 
   void push(runnable& turn) noexcept { queue_of(turn).push_back(turn); }
-  /// Puts the turn at the front of its queue, so that it runs next. An ordinary user turn that cannot start now goes to
-  /// the back instead.
+  /// Puts the turn at the front of its queue. A turn that needs a shared slot and cannot start now goes to the back
+  /// instead.
   void push_next(runnable& turn) noexcept;
 
   /// Returns the next turn for the calling thread and sets `turn_slot` to its slot. Returns null if no turn can start.
   [[nodiscard]] runnable* start_turn(slot& turn_slot) noexcept;
-  /// Adds to the count of started turns those that bypassed the queue, because a thread ran them directly after its
-  /// previous turn.
+  /// Adds the turns that have run as *followers* (see `turn_threads`) to the count of started turns. They bypass the
+  /// queue, so `start_turn` has not counted them.
   void count_followers(std::uint64_t count) noexcept { shared_.started += count; }
   void finish_turn(slot turn_slot) noexcept;
-  /// Stops counting a long turn towards the limit of concurrent user turns, so that a waiting turn can start. When the
-  /// long turn ends, pass `slot::lent` to `finish_turn`.
+  /// Frees the shared slot of a long turn that is still running, so that a waiting turn can start. When the long turn
+  /// ends, pass `slot::lent` to `finish_turn`.
   void lend() noexcept;
 
   void add_thread() noexcept { ++threads_; }
@@ -105,8 +105,7 @@ class turn_schedule {
   [[nodiscard]] bool has_spare_threads() const noexcept {
     return threads_ > threads_min() + lent_slots_ + blocking_.running;
   }
-  /// True if turns are waiting because the limit of concurrent user turns is reached, and `lend` could still let one
-  /// start.
+  /// True if turns are waiting because there are too few free shared slots, and `lend` could still free one.
   [[nodiscard]] bool lacks_slots() const noexcept {
     return shared_.waiting.size() > shared_.waiting_with_slot() && lent_slots_ < lent_max;
   }

@@ -22,21 +22,22 @@ using slot = turn_schedule::slot;
 /// (see `turn_schedule`). A turn that is blocked and was already in progress at the previous check *lends* its slot: a
 /// waiting turn starts on another thread.
 constexpr duration check_interval{std::chrono::milliseconds{10}};
-/// After `check_threads` has replaced a blocked turn, it uses this shorter interval for the next `quick_checks` checks,
+/// After any turn has lent its slot, `check_threads` uses this shorter interval for the next `quick_checks` checks,
 /// because blocked turns tend to come in bursts.
 constexpr duration quick_check_interval{std::chrono::milliseconds{1}};
 constexpr int quick_checks = 20;
-/// After this many checks in which no new user turn could start, a CPU-bound turn gives its slot to a waiting turn. It
-/// gets more time than a blocked turn, because extra threads do not speed up computation. But it cannot keep the slot
-/// forever, because it may be busy-waiting for a queued turn.
+/// After this many checks in which no other turn got a shared slot, a CPU-bound turn gives its slot to a waiting turn.
+/// It gets more time than a blocked turn, because extra threads do not speed up computation. But it cannot keep the
+/// slot forever, because it may be busy-waiting for a queued turn.
 constexpr std::size_t checks_without_new_turn_max = 10;
 /// The maximum number of threads that one call of `check_threads` inspects.
 constexpr std::size_t checked_threads_max = 32;
-/// How long an idle thread sleeps before it looks for work by itself (a *nap*). Linux adds 50 microseconds of timer
-/// slack. If an actor in a busy pool sends a message and then blocks, the receiver may wait this long.
+/// The length of a *nap*, a short sleep after which one idle thread looks for work by itself (see `turn_threads`).
+/// Linux adds 50 microseconds of timer slack. If an actor sends a message while turns are rapid, and then blocks, the
+/// receiver may wait this long.
 constexpr duration nap_length{std::chrono::microseconds{50}};
-/// The most turns that a thread runs in a row without going through the queue (*followers*). It then polls the sockets
-/// and updates the count of turns.
+/// The most *followers* (see `turn_threads`) that a thread runs in a row. It then updates the count of turns, and polls
+/// the sockets if no other thread does.
 constexpr std::uint64_t followers_max = 31;
 
 /// Takes the schedule's lock, and spins briefly before it blocks. The lock is held for far less time than a thread
@@ -131,7 +132,7 @@ void turn_threads::enqueue(runnable& turn, urgency turn_urgency) {
     schedule_.push(turn);
     update_allows_followers();
     // If the sender sends in rapid succession, the receiver's turn may be delayed to batch the messages. Allow that
-    // only if the sender is a pool thread, which can run the turn itself when it has finished sending.
+    // only if the sender is a pool thread in a shared slot, which can run the turn itself when it has finished sending.
     const bool is_streamed = turn_urgency == urgency::streamed && is_in_shared_slot;
     has_stream_ = has_stream_ || is_streamed;
     if (is_napping_ && (is_streamed || turn_urgency == urgency::may_gather || schedule_.has_only_a_follower())) {
@@ -276,8 +277,8 @@ bool turn_threads::sleep(worker& self, std::unique_lock<std::mutex>& lock) {
 
 bool turn_threads::should_nap() {
   const bool is_streaming = std::exchange(has_stream_, false) && schedule_.running_shared() != 0;
-  // Choose a short, timed sleep (a nap) only if another thread polls the sockets, because a napping thread does not
-  // poll.
+  // A thread does not poll the sockets during a nap (a short, timed sleep). So if the pool has a poller, nap only while
+  // another thread polls.
   if (is_napping_ || spin_ != duration{0} || (poller_ && polling_ == 0)) return false;
   return is_streaming || pace_.judge_rapid(schedule_.started_shared(), schedule_.running_shared(), now());
 }

@@ -64,14 +64,14 @@ class turn_threads {
 
   enum class urgency : std::uint8_t {
     normal,
-    may_gather,  ///< the turn may wait until a briefly sleeping thread wakes by itself, so that a burst is batched
+    may_gather,  ///< the turn may wait for the end of a nap, even if no thread is busy, so that a burst is batched
     streamed,    ///< the calling thread sends messages in rapid succession, and will probably send more
   };
   void execute(runnable& turn, urgency turn_urgency = urgency::normal);
   /// Waits until no turn runs or waits.
   void drain();
-  /// Starts missing threads, and lets waiting turns start in place of turns that take too long. Returns when the
-  /// monitor thread must call this function again; `wake_monitor` may request an earlier call.
+  /// Starts missing threads, and lets waiting turns start in place of turns that take too long. Returns the time at
+  /// which the monitor thread must call this function again; `wake_monitor` may request an earlier call.
   [[nodiscard]] instant check_threads();
   /// Estimates the time until a new blocking turn would finish; see `actor_executor::blocking_delay`.
   [[nodiscard]] duration blocking_delay();
@@ -166,7 +166,7 @@ class turn_threads {
   turn_pace pace_;
   actor_kernel::blocking_pace blocking_pace_;
   bool is_napping_{false};  // a thread sleeps only briefly, and will then look for work without being woken
-  bool has_stream_{false};  // an actor has sent messages in rapid succession since a thread last went to sleep
+  bool has_stream_{false};  // a user turn has scheduled a `streamed` turn since a thread last went to sleep
   monitor_state monitor_state_{monitor_state::idle};
   lending lending_;
   bool is_stopping_{false};

@@ -140,9 +140,9 @@ int wrapped_posix_spawnp(pid_t* child, const char* file, const posix_spawn_file_
   return spawn_unblocked(real_posix_spawnp, child, file, actions, attributes, arguments, environment);
 }
 
-// Unlike the C library's `system`, this wrapper does not ignore SIGINT and SIGQUIT while it waits. If it did, and its
-// call overlapped with a call of the real `system`, each would restore the signal actions that the other had set, and
-// the signals could stay ignored forever.
+// Unlike the C library's `system`, this wrapper does not make the whole process ignore SIGINT and SIGQUIT while it
+// waits. If it did, and its call overlapped with a call of the real `system`, each would restore the signal actions
+// that the other had set, and the signals could stay ignored forever.
 int wrapped_system(const char* command) {
   if (command == nullptr || !unblocks_signals_in_started_programs()) return real_system(command);
   pid_t shell = 0;

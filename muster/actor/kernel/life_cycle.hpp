@@ -38,7 +38,7 @@ enum class life_event : std::uint8_t {
   retire,
   fail,
   quit,  ///< the instance calls `self.stop()`
-  halt,  ///< the actor must stop for an outside reason, such as a lost lease
+  halt,  ///< the actor must stop for any other reason, such as a lost lease
   begin_stop,
   renew,
 };

@@ -32,8 +32,7 @@ class life_driver {
   /// Queues a request to stop. `now` takes effect after the current message, and `without_waiting` as soon as the actor
   /// would have to wait for a coroutine.
   void order_stop(stop_order order);
-  /// Stops the actor if, after `times.patient_until`, all its coroutines are only in long sleeps or long waits for
-  /// answers.
+  /// Stops the actor if, after `times.patient_until`, all its coroutines have stalled, as `stop_schedule` defines it.
   void stop_when_stalled(const stop_schedule& times);
   /// Closes the mailbox because the actor system's shutdown has timed out. The actor stops as soon as it can run.
   void give_up();
