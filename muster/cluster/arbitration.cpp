@@ -90,8 +90,8 @@ void arbitration::set_failure(std::string message) {
     log_.push_back(event{severity::warning, "roster_unavailable"}
                        .with("why", message)
                        .with("message",
-                             "this node cannot use the arbiter's record, and runs no singletons or entities without a "
-                             "lease; check the arbiter and cluster.arbiter.*"));
+                             "this node cannot use the arbiter's record, so it cannot get or renew the lease that it "
+                             "needs to run singletons and entities; check the arbiter and cluster.arbiter.*"));
   }
   failure_ = std::move(message);
 }
@@ -229,13 +229,13 @@ std::set<actor_node> arbitration::possible_owners() const {
 
 std::string arbitration::obstacle() const {
   if (!wants_lease_) return {};
-  if (!failure_.empty()) return "it cannot get a lease from the arbiter: " + failure_;
+  if (!failure_.empty()) return "this node cannot get a lease from the arbiter: " + failure_;
   if (roster_.is_new) {
     return "the arbiter's record is new, so this node waits until any earlier leases have expired "
            "(cluster.arbiter.lease)";
   }
   const auto other = std::ranges::find_if(roster_.entries, [&](const auto& entry) { return is_out_of_reach(entry); });
-  if (other == roster_.entries.end()) return "it is waiting for a lease from the arbiter";
+  if (other == roster_.entries.end()) return "this node is waiting for a lease from the arbiter";
   return fmt::format(
       "the arbiter lists the host {}, which this node cannot reach; check that host and the network to it",
       other->node.name);

@@ -43,10 +43,10 @@ result<frame_view> decode_frame(byte_view frame) {
   out.header.cluster = reader.u64();
   out.header.name = reader.string();
   out.header.incarnation = reader.size();
-  if (reader.failed()) return fail(errc::corrupt, "a frame of {} bytes ends within its header", frame.size());
+  if (reader.failed()) return fail(errc::corrupt, "a frame of {} bytes has a truncated header", frame.size());
   if (layer > static_cast<std::uint8_t>(channel::actors)) {
-    return fail(errc::incompatible, "a frame is for layer {}, which this release does not support; upgrade this node",
-                layer);
+    return fail(errc::incompatible,
+                "a frame is for protocol layer {}, which this release does not support; upgrade this node", layer);
   }
   if (out.header.name.empty() || out.header.name.size() > membership::name_bytes_max || out.header.incarnation == 0) {
     return fail(errc::corrupt,

@@ -120,10 +120,9 @@ class batch_delivery {
                                                      const links::message& item) const {
     if (heading.receiver) {
       heading.receiver->try_fail_ask(
-          {errc::incompatible,
-           fmt::format(
-               "the answer's type '{}' has different fields on the node '{}'; give one version a new message_name",
-               item.to.name, link_->settings().peer.name)});
+          {errc::incompatible, fmt::format("the answer's type '{}' has different fields on the node '{}'; give one "
+                                           "version of the type a new message_name",
+                                           item.to.name, link_->settings().peer.name)});
     }
     return delivery_failure::undecodable;
   }
@@ -138,7 +137,7 @@ class batch_delivery {
                                  .with("what", "its members differ, so it is refused; give one version a new name")
                                  .with("message",
                                        "messages of this type are rejected, because the sender defines it differently; "
-                                       "give one version a new message_name"));
+                                       "give one version of the type a new message_name"));
   }
 
   [[nodiscard]] std::optional<delivery_failure> deliver_without_turn(const links::message& item) const {

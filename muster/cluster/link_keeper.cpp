@@ -50,8 +50,9 @@ void explain_unreadable(lost_message& lost, const links::refusal& refused, std::
     lost.cause =
         fmt::format("its {} bytes exceed cluster.frame-bytes-max of the node '{}'", size_bytes, lost.to.node.name);
   } else {
-    lost.cause = fmt::format("the type has different fields on the node '{}'; give one version a new message_name",
-                             lost.to.node.name);
+    lost.cause =
+        fmt::format("the type has different fields on the node '{}'; give one version of the type a new message_name",
+                    lost.to.node.name);
   }
 }
 

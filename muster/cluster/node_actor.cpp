@@ -134,9 +134,10 @@ void node_actor::consult_join_guard(context& self) {
   core_->set_may_form_cluster(join_guard_->may_form_cluster(self.now()));
   const auto obstacle = join_guard_->obstacle(self.now());
   if (std::exchange(logged_join_obstacle_, obstacle) == obstacle || obstacle.empty()) return;
-  self.write(event{severity::warning, "join_blocked"}
-                 .with("node", core_->self().name)
-                 .with("message", "this node forms no cluster of its own, because " + obstacle));
+  self.write(
+      event{severity::warning, "join_blocked"}
+          .with("node", core_->self().name)
+          .with("message", "this node keeps trying to join, and will not start a new cluster, because " + obstacle));
 }
 
 // --- urgent inputs ---

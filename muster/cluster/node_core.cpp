@@ -120,9 +120,10 @@ void node_core::handle_frame(byte_view frame, std::string_view authenticated_nam
   }
   if (header.cluster != cluster_key_) {
     ++counters_.other_cluster;
-    log_offence("frame_of_other_cluster", header.name,
-                fmt::format("it does not belong to the cluster '{}'; give it other seeds, or the same cluster name",
-                            options_.cluster));
+    log_offence(
+        "frame_of_other_cluster", header.name,
+        fmt::format("the sender does not belong to the cluster '{}'; check the seeds and cluster.name of both nodes",
+                    options_.cluster));
     // Let membership frames through, so that the membership protocol can tell the sender that it may not join.
     if (header.layer != channel::membership) return;
   }

@@ -230,7 +230,7 @@ bool node_core::poll_gossip(instant now) {
   const known_node* const reporter = peers_.find(refusal.reporter.node.view());
   const std::string invited_by = reporter == nullptr ? std::string{} : reporter->address();
   rejoin(refusal.above.value(), std::move(seeds), invited_by,
-         fmt::format("'{}' rejects this incarnation (reason: {})", refusal.reporter.node,
+         fmt::format("the member '{}' rejects this node's current incarnation (reason: {})", refusal.reporter.node,
                      gossip::to_string(refusal.reason)),
          now);
   return true;
@@ -270,7 +270,7 @@ void node_core::poll_actors(instant now) {
   }
   for (const auto& node : effects.at_watch_limit) {
     log_offence("too_many_watches", node.name,
-                fmt::format("the limit of {} watches between it and this node is reached (watches_per_node_max); "
+                fmt::format("the limit of {} watches between the peer and this node is reached (watches_per_node_max); "
                             "further watches immediately report their actors as terminated",
                             options_.watches_per_node_max));
   }
@@ -372,8 +372,9 @@ void node_core::set_link(const membership::link_change& change) {
           .with("node", self_.name)
           .with("to", node.name));
   if (change.is_broken) {
-    out_.log.back().with(
-        "message", "this node cannot reach a member that others can; check the network and firewalls between the two");
+    out_.log.back().with("message",
+                         "this node cannot reach a member, although other members can reach it; check the network and "
+                         "firewalls between this node and that member");
   }
 }
 
@@ -554,9 +555,9 @@ void node_core::end(std::string reason, instant now) {
           .with("cluster", options_.cluster)
           .with("why", end_reason_.empty() ? std::string_view{"the program asked it to leave"} : end_reason_));
   if (!end_reason_.empty()) {
-    out_.log.back().with(
-        "message",
-        "this node was forced out of its cluster; unless it joins again by itself, fix the cause and restart it");
+    out_.log.back().with("message",
+                         "this node was forced out of its cluster; unless it joins again by itself, fix the cause in "
+                         "the field 'why' and restart it");
   }
 }
 

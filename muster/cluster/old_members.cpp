@@ -45,11 +45,10 @@ bool node_core::screen_handshake(byte_view payload, instant now) {
     // On a first join, give up permanently: `has_lost_name_` prevents a rejoin. A process that has already been a
     // member keeps trying, because no operator is watching a rejoin.
     has_lost_name_ = options_.membership.has_just_started && counters_.rejoins == 0;
-    handle_abort(
-        fmt::format("the member at {} runs a release before 0.6.0, which refuses the derived name '{}'; upgrade "
-                    "it, or set cluster.node-name to '{}'",
-                    refusal->sender.address, self_.name, stem_of(self_.name)),
-        now);
+    handle_abort(fmt::format("the member at {} runs a release before 0.6.0, which refuses the derived name '{}' (the "
+                             "certificate's name plus a suffix); upgrade that member, or set cluster.node-name to '{}'",
+                             refusal->sender.address, self_.name, stem_of(self_.name)),
+                 now);
     return false;
   }
 

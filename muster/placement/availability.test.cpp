@@ -72,7 +72,7 @@ TEST_F(with_keep_majority, the_last_snapshot_of_a_node_that_was_forced_out_does_
   nodes_.run(seconds{30});
   EXPECT_TRUE(has_ended("C"));
   EXPECT_THAT(nodes_.at("C").log.values("not_hosting", "why"),
-              Contains(HasSubstr("it had to leave the cluster: 2 of 3")));
+              Contains(HasSubstr("this node had to leave the cluster: 2 of 3")));
 }
 
 class with_rejoin : public with_keep_majority {

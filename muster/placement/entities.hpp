@@ -37,7 +37,7 @@ class entities {
   void host(Args... args) const {
     constexpr bool takes_key = actor_kernel::made_from<A, const std::string&, const Args&...>;
     static_assert(takes_key || std::is_abstract_v<A>,
-                  "an entity's constructor must take its key, a std::string, and then the arguments of host");
+                  "an entity's constructor must take its key, a std::string, and then the arguments passed to host()");
     static_assert(!std::is_abstract_v<A>,
                   "an entity's class must override receive and all other pure virtual functions");
     if constexpr (takes_key) {

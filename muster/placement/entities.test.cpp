@@ -188,9 +188,10 @@ TEST_F(an_entity, refuses_bad_arguments_with_an_error_message) {
   EXPECT_EQ(refusal_for("cart", {}), "an actor already exists at /system/entities/cart");
   EXPECT_TRUE(refusal_for("a/b", {}).starts_with("the name of an entity type"));
   EXPECT_EQ(refusal_for("b", {.idle_timeout = {}}), "placement_options::idle_timeout must be above 0");
-  EXPECT_EQ(refusal_of([&] { carts_.at("A").tell("", {}); }), "a key of 'cart' has 0 bytes; it must have 1 to 255");
+  EXPECT_EQ(refusal_of([&] { carts_.at("A").tell("", {}); }),
+            "an entity key of 'cart' has 0 bytes; it must have 1 to 255");
   // `host("A")` throws at its first step, which is to host the fixture's singleton "notes".
-  EXPECT_EQ(refusal_of([&] { host("A"); }), "this node already hosts 'notes'");
+  EXPECT_EQ(refusal_of([&] { host("A"); }), "this node already hosts 'notes'; call host() only once");
 }
 
 }  // namespace

@@ -62,14 +62,15 @@ void region::host(host_request request) const {
         {errc::unsupported, fmt::format("a guest cannot host '{}'; only a member can", dispatcher_->setup().name)}};
   }
   if (was_host_called_->exchange(true)) {
-    throw refused{{errc::already_exists, fmt::format("this node already hosts '{}'", dispatcher_->setup().name)}};
+    throw refused{{errc::already_exists,
+                   fmt::format("this node already hosts '{}'; call host() only once", dispatcher_->setup().name)}};
   }
   throw_if_failed(actor_.try_tell(std::move(request)));
 }
 
 actor_kernel::endpoint_ptr region::endpoint_of(std::string_view key) const {
   if (auto target = dispatcher_->find(key)) return target;
-  throw refused{{errc::invalid_argument, fmt::format("a key of '{}' has {} bytes; it must have 1 to {}",
+  throw refused{{errc::invalid_argument, fmt::format("an entity key of '{}' has {} bytes; it must have 1 to {}",
                                                      dispatcher_->setup().name, key.size(), key_bytes_max)}};
 }
 

@@ -36,19 +36,24 @@ actor_ref<proxy_status> region_of_guest(const region_setup& setup, const actor_n
 std::string obstacle_of_node(const cluster::tenant_news& update, std::size_t reachable_count,
                              std::size_t needed_count) {
   const auto& members = *update.members;
-  if (members.phase == cluster::phase::joining) return "it has not joined a cluster, because no seed has answered";
-  if (!members.why_ended.empty()) return "it had to leave the cluster: " + members.why_ended;
-  if (members.phase != cluster::phase::joined) return "it has left the cluster";
+  if (members.phase == cluster::phase::joining) {
+    return "this node has not joined a cluster, because no seed has answered";
+  }
+  if (!members.why_ended.empty()) return "this node had to leave the cluster: " + members.why_ended;
+  if (members.phase != cluster::phase::joined) return "this node has left the cluster";
   if (members.view == cluster::view_state::gathering) {
     return "this node has just joined, and is still waiting for answers from other members";
   }
   if (reachable_count < needed_count) {
     return fmt::format(
-        "it reaches {} of the {} members that it needs (members_min, or a majority of the seeds); start the missing "
-        "nodes, or check the network",
+        "this node reaches {} of the {} members that it needs (members_min, or a majority of the seeds); start the "
+        "missing nodes, or check the network",
         reachable_count, needed_count);
   }
-  if (!members.serves) return "it cannot confirm that it reaches a majority of the members; see cluster.keep-majority";
+  if (!members.serves) {
+    return "this node cannot confirm that it reaches a majority of the members, which cluster.keep-majority requires; "
+           "check the other members and the network";
+  }
   if (!update.arbiter_obstacle.empty()) return update.arbiter_obstacle;
   return update.lease ? "" : "this node has no quorum, because too few members answer its pings; check the network";
 }
@@ -262,7 +267,7 @@ void region_actor::handle(context& self, region_timer timer) {
                      .with("waiting", dispatcher_->waiting_count())
                      .with("message",
                            "this node is leaving before its handoff has finished, so messages may be lost; look for a "
-                           "blocked handler, or raise handover_timeout"));
+                           "blocked handler, or raise placement_options::handover_timeout"));
       return;
   }
 }
@@ -339,8 +344,9 @@ void region_actor::warn_of_destroyed_coroutines(context& self) {
                  .with("name", setup_.name)
                  .with("count", count)
                  .with("message",
-                       "a handoff, a shutdown or an expired lease cancelled waiting coroutines; unless they were long "
-                       "polls, check what they awaited, or raise handover_timeout"));
+                       "unfinished coroutines were cancelled when their actors had to stop for a handoff, a shutdown "
+                       "or an expired lease; unless they are meant to wait that long, check what they awaited, or "
+                       "raise placement_options::handover_timeout"));
 }
 
 void region_actor::start_singleton(context& self) {
@@ -361,8 +367,8 @@ void region_actor::warn_if_stalled(context& self) {
                  .with("name", setup_.name)
                  .with("awaited", fmt::format("{}", fmt::join(awaited_peers, ",")))
                  .with("message",
-                       "this node cannot start the singleton or entities until the awaited members respond; check the "
-                       "network to them, and look for a blocked actor there"));
+                       "this node cannot start the singleton or entities until the members in the field 'awaited' "
+                       "respond; check the network to them, and look for a blocked actor there"));
 }
 
 std::string region_actor::obstacle() const {
@@ -373,7 +379,7 @@ std::string region_actor::obstacle() const {
   }
   if (!obstacle_.of_node.empty() || core_.is_admitted()) return obstacle_.of_node;
   if (const auto awaited = core_.awaited_peers(); !awaited.empty()) {
-    return fmt::format("it is waiting for confirmation from {}", fmt::join(awaited, ", "));
+    return fmt::format("this node is waiting for confirmation from {}", fmt::join(awaited, ", "));
   }
   return "this node does not reach all seeds, so it waits for cluster.majority-delay in case a partitioned node still "
          "runs the actors";

@@ -138,7 +138,7 @@ result<void> check_majority_can_be_counted(const join_plan& plan) {
   return fail(
       errc::invalid_argument,
       "cluster.keep-majority needs a known number of nodes, which the seed '{}{}' does not give, so both sides "
-      "of a partition could have a majority; set an arbiter (cluster.arbiter.kind), or name the seeds' addresses",
+      "of a partition could have a majority; set an arbiter (cluster.arbiter.kind), or list the seeds by address",
       service_seed_prefix, plan.seed_service);
 }
 
@@ -418,15 +418,16 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
 result<void> check_without_ice(const join_plan& plan) {
   if (const auto seed = std::ranges::find_if(plan.node.seeds, net::has_websocket); seed != plan.node.seeds.end()) {
     return fail(errc::invalid_argument,
-                "the seed '{}' needs Ice; remove it, or link muster::runtime, not muster::actors", *seed);
+                "the seed '{}' needs Ice; remove it, or link muster::runtime instead of muster::actors", *seed);
   }
   // Reject a TLS property if the node does not use TLS. With Ice this would be allowed, because the property may be
   // meant for the Ice proxies in messages.
   const net::transport_options& transport = plan.transport_options;
   if (const auto name = tls_property_in(transport.properties); !name.empty() && !net::uses_tls(transport)) {
     return fail(errc::invalid_argument,
-                "{} is set, but the node would listen without TLS, at '{}'; set cluster.listen to host:port", name,
-                transport.listen);
+                "{} is set, but the node would listen without TLS, at '{}'; set cluster.listen to host:port, a form "
+                "that turns on TLS",
+                name, transport.listen);
   }
   return {};
 }

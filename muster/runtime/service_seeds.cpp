@@ -75,7 +75,8 @@ class instance_reader {
           event{severity::warning, "seed_not_found"}
               .with("seed", seed_)
               .with("why",
-                    "the agent knows no instance of this service; run the program under that name, or let it register")
+                    "the agent knows no instance of this service; run the program under the service's name, or let it "
+                    "register itself with the agent")
               .with("message", "the seed's service has no instances; check its name in --seed (cluster.seeds)"));
     }
     const auto outer = std::ranges::find_if(instances, [](const service_instance& one) {

@@ -70,7 +70,8 @@ class simulated_cluster {
                                        any_duration timeout = 2 * default_ask_timeout) {
     const auto has_ended = [&] { return answer.wait_for(duration{0}) == std::future_status::ready; };
     if (run_until(has_ended, timeout)) return answer.get();
-    return fail(errc::timed_out, "the ask has not ended in time; check whether the asking node is paused or killed");
+    return fail(errc::timed_out,
+                "the ask has not completed in time; check whether the asking node is paused or killed");
   }
 
   /// Starts a node with a new name.

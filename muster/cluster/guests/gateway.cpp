@@ -54,7 +54,7 @@ std::shared_ptr<relay> gateway::start() {
 void gateway::stop() {
   const auto ways = shared_.with([](shared& locked) { return std::exchange(locked.running, nullptr); });
   if (!ways) return;
-  ways->dismiss_all("it has left its cluster");
+  ways->dismiss_all("the member has left its cluster");
   if (const auto keeper = ways->links()->actor.with([](auto& ref) { return std::exchange(ref, {}); })) {
     system_.stop(keeper);
   }
@@ -100,7 +100,7 @@ void gateway::handle_effects(const node_core& core, const ready& effects) {
       std::ranges::count(effects.link_decisions, peer_release::old, &link_decision::release) != 0;
   const auto ways = has_member_news || !effects.news.changes.empty() ? running() : nullptr;
   if (!ways || ways->line_count() == 0) return;
-  if (core.view() != view_state::complete) return ways->dismiss_all("it has lost contact with its cluster");
+  if (core.view() != view_state::complete) return ways->dismiss_all("the member has lost contact with its cluster");
   tell(node_input::about_guests{
       cluster_changed{has_member_news ? std::optional{list_members(core)} : std::nullopt, effects.news.changes}});
 }

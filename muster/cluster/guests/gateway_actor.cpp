@@ -116,7 +116,9 @@ void gateway_actor::handle_notice(context& self, const actor_node& peer, notice&
     return drop_key(peer.name, asked->key);
   }
   if (asked->wanted == request::verb::follow_key) known.keys.insert(asked->key);
-  if (known.keys.size() > followed_keys_max) return relay_->dismiss(peer.name, "this guest follows too many keys");
+  if (known.keys.size() > followed_keys_max) {
+    return relay_->dismiss(peer.name, "this guest follows more receptionist keys than the member allows");
+  }
   member_->tell(node_input::inspect{
       [to = self.self(), found = looked_up{peer.name, known.visit, *asked, {}}](const node_core& core) mutable {
         if (core.view() == view_state::complete) found.answer = look_up(core, found.asked);
@@ -127,7 +129,7 @@ void gateway_actor::handle_notice(context& self, const actor_node& peer, notice&
 void gateway_actor::handle_answer(const looked_up& found) {
   const auto known = followers_.find(found.guest);
   if (known == followers_.end() || known->second.visit != found.visit) return;
-  if (found.answer.empty()) return relay_->dismiss(found.guest, "it has lost contact with its cluster");
+  if (found.answer.empty()) return relay_->dismiss(found.guest, "the member has lost contact with its cluster");
   if (found.asked.wanted == request::verb::follow_key) {
     if (!known->second.keys.contains(found.asked.key)) return;
     informed_[found.asked.key].insert(found.guest);
@@ -156,11 +158,11 @@ void gateway_actor::inform(const std::string& guest, const notice_content& conte
   if (!relay_->is_gateway_of(guest, visit) || send_notice(guest, visit, content)) return;
   relay_->dismiss(guest,
                   "the registrations that this guest follows do not fit into the member's send queue; follow fewer "
-                  "keys, or raise cluster.frame-bytes-max");
+                  "keys, or raise cluster.frame-bytes-max on all nodes");
 }
 
 void gateway_actor::handle_lost_notice(const actor_node& peer) {
-  relay_->dismiss(peer.name, "an update for this guest was lost, so the guest must reconnect");
+  relay_->dismiss(peer.name, "an update for this guest was lost, so the guest reconnects automatically");
 }
 
 void gateway_actor::drop_key(const std::string& guest, const std::string& key) {

@@ -221,7 +221,8 @@ result<std::shared_ptr<node>> start_guest(actor_system& system, options settings
   constexpr std::uint64_t suffix_count = std::uint64_t{1} << 48U;
   const actor_node self{fmt::format("{}{}{:012x}", stem_of(settings.name), guest_mark, random.below(suffix_count)),
                         node_incarnation{membership::make_incarnation(dependencies.wall_clock_ms, random).value()}};
-  if (auto valid = check_node_name("with its suffix, the name of a guest", self.name, membership::name_bytes_max);
+  if (auto valid =
+          check_node_name("the guest's name (including its random suffix)", self.name, membership::name_bytes_max);
       !valid) {
     return fail(std::move(valid).error());
   }

@@ -26,7 +26,7 @@ class line_reader final : public transport_receiver {
     if (!received || received->content.guest != guest_) return;
     const auto& [from, content] = *received;
     if (is_guest_name(from.name) || !allows_name(authenticated_name, from.name)) {
-      handle_line_ended(line, "its node name does not match the name in its certificate");
+      handle_line_ended(line, "the member's node name does not match the name in its certificate");
     } else if (content.kind == signal_kind::welcome) {
       tell(welcomed{std::string{line}, {std::string{from.name}, node_incarnation{from.incarnation}}, content.visit});
     } else if (content.kind == signal_kind::refused) {

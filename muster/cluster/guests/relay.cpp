@@ -43,7 +43,7 @@ void relay::handle_from_guest(const std::string& line, const received_signal& re
     found->second.expires_at = system_.now() + line_timeout;
     return true;
   });
-  if (!is_admitted) return refuse(line, content.guest, "it no longer has a session for this guest");
+  if (!is_admitted) return refuse(line, content.guest, "the member no longer has a session for this guest");
 
   if (content.kind == signal_kind::hello || content.kind == signal_kind::ping) {
     write(line, {signal_kind::welcome, content.visit, content.guest});
@@ -64,7 +64,9 @@ void relay::handle_from_guest(const std::string& line, const received_signal& re
 std::string relay::admit(const std::string& line, const received_signal& hello, std::string_view certificate_name) {
   const std::string_view guest = hello.content.guest;
   if (hello.from.cluster != cluster_key_) {
-    return fmt::format("it belongs to the cluster '{}'; set cluster.name on this guest to that name", options_.cluster);
+    return fmt::format(
+        "the member belongs to the cluster '{}', but this guest does not; correct --seed or cluster.name on this guest",
+        options_.cluster);
   }
   if (!allows_name(certificate_name, guest)) {
     return fmt::format(
@@ -74,10 +76,10 @@ std::string relay::admit(const std::string& line, const received_signal& hello, 
   if (member_->is_shutting_down || member_->was_asked_to_leave) return "it is leaving";
   const view_state view = member_->members.with([](const auto& snapshot) { return snapshot->view; });
   if (view == view_state::gathering) return std::string{not_joined_refusal};
-  if (view == view_state::cut_off) return "it cannot reach a majority of the members";
+  if (view == view_state::cut_off) return "the member cannot reach a majority of its cluster";
   return tables_.with([&](tables& locked) -> std::string {
     if (locked.lines.size() >= options_.guests_max && !locked.lines.contains(line)) {
-      return fmt::format("it has reached its limit of {} guests (cluster.guests-max)", options_.guests_max);
+      return fmt::format("the member has reached its limit of {} guests (cluster.guests-max)", options_.guests_max);
     }
     locked.lines.insert_or_assign(line, open_line{std::string{guest}, system_.now() + line_timeout});
     return {};
@@ -230,7 +232,7 @@ std::vector<actor_node> relay::sweep() {
     }
   });
   for (const auto& [line, guest] : silent) {
-    refuse(line, guest, "it has closed the session, because this guest stopped sending heartbeats");
+    refuse(line, guest, "the member has closed the session, because this guest stopped sending heartbeats");
   }
   for (const std::string& guest : missing) seek(guest);
   return forgotten;

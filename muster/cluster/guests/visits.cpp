@@ -26,7 +26,7 @@ constexpr duration silence_delay = 4s;
 constexpr std::size_t failures_max = 64;
 
 static_assert(reminder_interval + ping_interval + line_timeout + gateway_timeout + move_timeout < contact_timeout,
-              "a guest gives up its links before a member forgets them");
+              "contact_timeout is too short: a guest must give up its links before a member forgets the guest");
 
 }  // namespace
 
