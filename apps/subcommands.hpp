@@ -47,7 +47,7 @@ void print_error(std::string_view program, const error& cause);
 /// Sets whether errors are also printed as JSON. Call it as soon as the command line is known to be valid.
 void set_json_errors(bool writes_json);
 /// Prints the errors that `print_error` has collected as a JSON object, after a command with `--json` has failed. Does
-/// nothing if the command has already printed a result.
+/// nothing if the command has already written anything to standard output.
 void print_json_errors();
 /// Prints one line on standard error: `program: warning: message`.
 void print_warning(std::string_view program, std::string_view message);

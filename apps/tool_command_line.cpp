@@ -146,7 +146,7 @@ result<command> parse_command(const verb_parser& verb, std::span<const std::stri
     return run_operate{after_word("nodes", rest)};
   }
   // Send `token VERB` to the operators' parser, but not `token NAME`, which makes a token locally. The alias `tokens`
-  // is always followed by a verb.
+  // accepts only verbs.
   if (is_operate_command(name) || is_token_verb(arguments) || arguments.front() == "tokens") {
     return run_operate{after_word(name, rest)};
   }

@@ -25,7 +25,7 @@ class agent_process {
   ~agent_process();
 
   /// Loads the agent's state and opens its ports. The node must already have locked its directory. `on_address_lost` is
-  /// called every few seconds while the machine lacks the agent's address.
+  /// called every few seconds while the machine has lost the agent's address (see `machine_watch`).
   [[nodiscard]] result<void> open(const config::property_map& properties, const Ice::CommunicatorPtr& communicator,
                                   std::function<void()> on_address_lost, os::passed_sockets inherited);
   /// Reads the directory of service definitions again, and logs the outcome. Any thread may call it after `open`.

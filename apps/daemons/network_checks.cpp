@@ -24,7 +24,7 @@ result<void> check_own_host(const configured_host& own, const config::property_m
   if (own.needs == host_need::nothing) return {};
   if (own.needs == host_need::any_network) {
     const auto network = os::read_local_network();
-    // Do not wait if no link is up: the machine may stay offline.
+    // Do not wait if no external interface is connected: the machine may stay offline.
     if (!network.has_carrier || !network.external.empty()) return {};
     return fail(errc::unavailable, "{}: this machine has no address to publish to other machines", own.setting);
   }

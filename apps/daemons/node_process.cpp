@@ -243,8 +243,8 @@ void node_process::start() {
   check_certificate();  // check now, because the driver's periodic check may start much later
   if (registry_) {
     registry_->start();
-    // If the collocated replica is slow to become ready, start the node first. An agent must report to the other
-    // replicas even while its own replica waits for a master.
+    // In an agent, or if the collocated replica has lost its database, start the node first if that replica is slow to
+    // become ready. An agent must report to the other replicas even while its own replica waits for a master.
     const bool may_start_first = (agent_ || registry_->has_lost_database()) && communicator_->getDefaultLocator();
     const bool starts_first = may_start_first && !lifetime_.wait(registry_ready_, own_replica_timeout);
     if (starts_first && !lifetime_.ends_within(/*timeout=*/{})) start_driver(/*collocated_locator=*/nullptr);

@@ -26,7 +26,8 @@ class node_process final : public daemon_process {
   /// Sets the function that builds the startup banner. The banner is printed once the daemon serves, or has waited a
   /// few seconds for a replica.
   void set_greeting(std::function<std::string(const first_contact&)> write) { greeting_ = std::move(write); }
-  /// Sets a callback that runs every few seconds while the machine lacks the agent's address. Call it before `open`.
+  /// Sets a callback that runs every few seconds while the machine has lost the agent's address (see `machine_watch`).
+  /// Call it before `open`.
   void on_address_lost(std::function<void()> react) { on_address_lost_ = std::move(react); }
   void make_stop_interactive() noexcept { driver_.make_stop_interactive(); }
   [[nodiscard]] result<void> check() override;

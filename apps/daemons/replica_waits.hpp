@@ -13,8 +13,7 @@ namespace muster::apps {
 /// `is_open` tells whether its client endpoints are open.
 [[nodiscard]] std::string waiting_reason(const registry::published_state& state, bool is_open);
 
-/// Logs why the replica is waiting, if the wait lasts longer than an ordinary start or failover. Each wait is logged
-/// once.
+/// Logs why the replica is waiting, once for each reason that lasts longer than an ordinary start or failover.
 class wait_log {
  public:
   wait_log(std::function<std::string()> reason, event_log& log);

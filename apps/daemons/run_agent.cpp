@@ -18,8 +18,8 @@
 namespace muster::apps {
 namespace {
 
-/// The data directory is open to all users, because a node that runs as root starts servers as other users, and their
-/// directories are below it.
+/// All users may list and enter the data directory, because a node that runs as root starts servers as other users, and
+/// their directories are below it.
 constexpr mode_t data_folder_mode = 0755;
 
 /// Creates the agent's data directory. With --dev the directory is temporary, and the destructor removes it.

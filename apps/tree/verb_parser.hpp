@@ -63,8 +63,8 @@ class verb_parser : public CLI::App {
     kept_.push_back(values);
     return *values;
   }
-  /// Makes an object in which options store their values. After parsing, it is assigned to `parsed` without further
-  /// checks.
+  /// Makes an object that lives as long as this parser, for options to store their values in. After parsing, it is
+  /// assigned to `parsed` without further checks.
   template <typename Values>
   Values& values_for(auto& parsed) {
     auto& values = keep<Values>();

@@ -48,7 +48,7 @@ class [[nodiscard]] registration {
 
 /// A snapshot of a service's instances.
 struct service_view {
-  std::vector<service_instance> instances;  ///< the healthy instances, sorted by id; each has an address
+  std::vector<service_instance> instances;  ///< the passing instances, sorted by id; each has an address
   /// True if the agent has not answered yet, is unreachable, or is partitioned from the grid. `instances` is then the
   /// last known list.
   bool is_stale{true};

@@ -49,7 +49,7 @@ class follower::query_loop {
   static constexpr std::chrono::seconds blocking_time{10};
 
   /// Fetches the service's instances. If `index_` is set, blocks until the index changes. A query that starts an
-  /// on-demand service blocks until an instance is healthy.
+  /// on-demand service blocks until an instance is passing.
   result<service_view> query() {
     // Ask the agent to start the on-demand service only in every second query. If it cannot start the service, it
     // answers at once, so the plain blocking query in between prevents a busy loop.

@@ -42,7 +42,7 @@ struct app_command_line {
   std::string default_templates{};   ///< a file name; if empty, the templates come from the registry
   bool writes_json{};
   bool is_dry_run{};        ///< only show what would change; set by --dry-run, and by the verb `diff`
-  bool refuses_restarts{};  ///< --no-restart: reject a change that would stop a server
+  bool refuses_restarts{};  ///< --no-restart: reject a change that would restart or stop a server
   bool restarts{};          ///< --restart: also restart the servers whose properties have changed
   bool waits{};             ///< --wait: wait until the affected servers are healthy
   bool rolls{};             ///< --rolling: restart one server at a time

@@ -201,7 +201,8 @@ std::map<std::string, int> remaining_pids(const descriptor::difference& servers,
 }
 
 /// Sends the change, unless this is a dry run, and updates its list of restarted servers. With `--restart` or
-/// `--rolling`, the nodes may restart more servers than the descriptors imply, so the process ids are compared.
+/// `--rolling`, it detects restarts by comparing process ids, because only the nodes know which servers still run with
+/// older properties.
 result<void> carry_out(const config::app_command_line& line, planned_change& change, registry_access& access) {
   auto& servers = change.servers;
   const auto pids =

@@ -124,8 +124,8 @@ result<int> print_logs(const command_line& line, const api_client& registry,
     for (const auto& source : sources) follow_server(line, registry, source, printer, followers);
     if (sources.size() > 1) printer.name_servers();
     for (auto& follower : followers) {
-      // Skip a removed server, but keep its follower and read position, because the next `--start-first` update reuses
-      // the server's id.
+      // Skip a removed server, but keep its follower and read position, because the next start-first update reuses the
+      // server's id.
       if (source_of(follower) == sources.end()) continue;
       if (const auto outcome = follower.catch_up(registry, *source_of(follower)); !outcome) {
         return fail(outcome.error());

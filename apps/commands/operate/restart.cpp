@@ -111,8 +111,8 @@ bool takes_allow_down(const api_client& registry) {
 }
 
 /// Runs a rolling restart from this command, when no master can drive it. The progress is not stored. For each server,
-/// a single request to the replica checks, withdraws, restarts and verifies it, so the state machine's other actions
-/// need no work here.
+/// a single request to the replica checks, withdraws, restarts and verifies it, so the state machine's actions before
+/// and after `action::restart` succeed at once.
 result<void> restart_by_command(const command_line& line, const api_client& registry, rollout::record planned,
                                 restart_view& grid, restart_report& report) {
   auto parameters = line.parameters;

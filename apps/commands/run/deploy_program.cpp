@@ -57,7 +57,7 @@ result<program_application> plan_deployment(const config::deploy_program& comman
 
 /// Detects that the command repeats a rolling update that is still running, and sets `start.same_rollout` if so. The
 /// command is a repeat if it would change nothing once that update has finished. Planning from the current state would
-/// not work, because the update has already changed the ids and nodes of some copies.
+/// not work, because the update may already have changed the ids and nodes of some copies.
 void recognise_retry(const config::deploy_program& command, const program_template& program, starting_point& start) {
   const auto& target = start.found.running_update;
   if (!target || !target->has_timing_of(strategy_for(command, start.found))) return;
@@ -103,7 +103,8 @@ result<starting_point> await_grid(const config::deploy_program& command, const p
   }
 }
 
-/// Implements `--print`. If no grid answers, the copies are placed on the nodes given with `--on`, or on this machine.
+/// Implements `--print`, which needs no grid if the command has a program and no `--keep`. Without a usable grid, the
+/// copies are placed on the nodes given with `--on`, or on this machine.
 result<void> print_descriptor(const config::deploy_program& command, const program_template& program) {
   starting_point start{std::make_unique<operate::api_client>(command.properties)};
   if (auto surveyed = prepare(command, program, start); !surveyed) {

@@ -21,8 +21,8 @@ struct program_application {
   /// The nodes that had the copies before `--copies 0`, and may still have their files. It is also set if an update has
   /// removed copies because `--copies` was omitted, so that a rollback can restore them.
   std::vector<std::string> former_nodes{};
-  /// Whether the server ids end in `b`. With `--start-first` the old and the new copies run side by side, so each
-  /// update alternates between ids such as `web-1` and `web-1b`.
+  /// Whether the server ids end in `b`. With `--start-first` the old and the new copies run side by side, so each such
+  /// update switches the ids, as between `web-1` and `web-1b`.
   bool has_second_ids{false};
 
   /// The suffix of a copy's server id, such as `1` or `1b`.
@@ -32,8 +32,8 @@ struct program_application {
 
 [[nodiscard]] std::string descriptor_text(const program_application& application);
 
-/// Reads a deployed application from its descriptor's JSON. Returns nullopt if `muster run` did not create it. If the
-/// descriptor was edited by hand, the result may lack some copies or the program.
+/// Reads a deployed application from its descriptor's JSON. Returns nullopt unless it has the description that
+/// `muster run` sets. If the descriptor was edited by hand, the result may lack some copies or the program.
 [[nodiscard]] std::optional<program_application> read_program_application(const std::string& name,
                                                                           const boost::json::value& descriptor);
 

@@ -147,7 +147,7 @@ result<program_application> plan_application(config::deploy_program command, con
     for (const auto& node : before.former_nodes) last_copies.emplace(static_cast<int>(last_copies.size()) + 1, node);
   }
   if (!found.kept.copies.empty()) {
-    // Reuse the ids and nodes of the copies that are still running, so that they are not stopped.
+    // Reuse the ids and nodes of the copies that the nodes have kept, so that they are not stopped.
     last_copies = found.kept.copies;
     out.has_second_ids = found.kept.has_second_ids;
   }
@@ -166,7 +166,7 @@ result<program_application> plan_application(config::deploy_program command, con
   });
   const bool replaces_copies = !before.copies.empty() && (is_update || moves_copy);
   // Implement `--start-first` by giving the copies new server ids. That is enough, because a rollout starts the servers
-  // that it adds before it stops those that it removes.
+  // that it adds before it withdraws and stops those that it removes.
   if (command.starts_first && replaces_copies) out.has_second_ids = !before.has_second_ids;
   return check_node_versions(out, found.nodes).map([&] { return out; });
 }

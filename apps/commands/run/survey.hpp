@@ -16,7 +16,7 @@ namespace muster::apps {
 struct grid_survey {
   std::vector<known_node> nodes{};
   std::optional<program_application> deployed{};
-  /// The copies that nodes still have although the master has lost the application. Their program is unknown.
+  /// The copies that nodes still have although the master lacks the application. Their program is unknown.
   program_application kept{};
   std::set<int> serving{};  ///< the numbers of the copies that are healthy, or idle and on-demand
   /// Identifies the deployed version. It is sent as `if-tag`, so that the update fails after a concurrent change. Empty
@@ -36,7 +36,7 @@ struct grid_survey {
 struct copies_tally {
   std::set<int> passing{};
   std::set<int> asleep{};
-  std::map<int, std::string> troubles{};  ///< for each failing copy, its number and the reason
+  std::map<int, std::string> troubles{};  ///< for each of the other copies, why it is not passing
 };
 
 [[nodiscard]] result<copies_tally> count_copies(const operate::api_client& grid,

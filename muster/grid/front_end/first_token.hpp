@@ -19,8 +19,8 @@ inline constexpr std::size_t first_token_bytes_max = 512;
 
 [[nodiscard]] result<std::string> read_or_create_token(const std::string& file);
 
-/// Whether this master must store an admin token: its database has none, or was just restored and lacks the token in
-/// `file`.
+/// Whether this master must store an admin token: its database has no tokens at all, or was just restored and lacks the
+/// token in `file`.
 [[nodiscard]] bool needs_first_token(const registry::published_state& state, const std::string& file);
 
 /// Creates the first admin token when this replica is master of a database without tokens. A restored database gets an

@@ -32,7 +32,7 @@ std::shared_ptr<const services::picture> replica_backend::current() {
 void replica_backend::confirm(const api::responder& done) {
   if (replica_.service.current()->role == replication::role::master) return confirm_as_master(done);
   // If the master is too old for consistent reads, treat its rejection of this request as a confirmation. A master
-  // answers only active slaves, so any answer proves that this slave has every acknowledged change.
+  // answers only active slaves, so even its rejection proves that this slave has every acknowledged change.
   const bool refusal_confirms = !replica_.service.current()->check_master_runs(catalog::release_with::consistent_reads);
   to_master_(/*sender=*/{}, {"GET", "/v1/status/leader"}, [done, refusal_confirms](const api::response& answer) {
     done(refusal_confirms && answer.status <= 403 ? api::response{} : answer);
@@ -100,8 +100,8 @@ void replica_backend::forward(const api::credentials& sender, const api::request
   const auto patience = strand_.at(strand_.now() + std::chrono::seconds{1}, answer_alone);
   to_master_(sender, asked, [this, patience, answer_alone, done](const api::response& answer) {
     strand_.cancel(patience);
-    // Pass on the error of a master that is reachable but not writable. Such a master still confirms plain renewals, so
-    // its error means that this renewal would change the check's status.
+    // Pass on the error of a master that is reachable but not writable. Such a master still confirms renewals unless
+    // they change the check's status, so its error is final.
     const auto state = replica_.service.current();
     const bool is_from_master = state->phase == replication::phase::active && !state->is_writable();
     answer.status < 500 || is_from_master ? done(answer) : answer_alone();

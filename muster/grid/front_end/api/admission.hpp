@@ -40,7 +40,8 @@ using admission = tl::expected<principal, response>;
 
 struct verdict {
   api::admission admission;
-  /// The credentials, if they were rejected only because they match no token. They may still be a valid password login.
+  /// The credentials, if they were rejected only because they match no token. They may still be a valid password login,
+  /// or an attempt to guess a secret.
   std::optional<authorization> unknown{};
 };
 

@@ -55,7 +55,7 @@ json::object summarise_sync(const valid_application& change) {
   return out;
 }
 
-/// Reads the query parameters that all changes of an application accept, such as `delay` and `stable`.
+/// Reads the query parameters that deployments, rollbacks and restarts share, such as `delay` and `stable`.
 result<registry::update_policy> common_policy_of(const call& asked, bool waits, bool rolls) {
   const auto delay = parse_delay(asked.parameter("delay", restart_delay_default));
   if (!delay) return fail(delay.error());

@@ -10,8 +10,8 @@
 namespace muster::api {
 namespace {
 
-/// The instance's name and the query parameters of a request. This is separate from `call`, which an agent does not
-/// have.
+/// The service name or instance id in a request's path, and the query parameters. This is separate from `call`, which
+/// an agent does not have.
 struct parameters {
   const std::string& name;
   const parsed_target& target;

@@ -16,7 +16,7 @@ namespace muster::api {
 class live_feed {
  public:
   using event_text = std::shared_ptr<const std::string>;
-  /// Sends an event to one client without blocking. Returns false to end the subscription.
+  /// Sends an event to one client, and must not block. Returns false to end the subscription.
   using subscriber = std::function<bool(const event_text&)>;
 
   explicit live_feed(backend replica) : replica_{std::move(replica)} {}

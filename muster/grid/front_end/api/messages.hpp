@@ -45,7 +45,7 @@ struct credentials {
   std::string replica{};           ///< the slave that took the request, if the sender runs on its machine
   bool is_on_this_machine{false};  ///< from loopback or another address of this machine, and not through a proxy
   /// Set if the `Host` header is not an accepted name for this server. The request is then rejected with this error,
-  /// unless it has a bearer token.
+  /// unless it has a bearer token. In that case the sender has only that token's right.
   std::optional<error> foreign_host{};
   bool is_root{false};  ///< the sender has presented the `front_end::root_token` of `replica`
 };

@@ -23,7 +23,7 @@ constexpr decltype(route::parameters) sync_parameters{"restart", "wait",       "
 
 namespace release_with = catalog::release_with;
 
-/// Parameters that are newer than their routes, each with the first release whose master understands it.
+/// Parameters that may be newer than their routes, each with the first release whose master understands it.
 constexpr auto later_parameters = std::to_array<std::pair<const char*, catalog::release>>({
     {"grpc", release_with::grpc_checks},
     {"stable", release_with::stable_time},
@@ -48,7 +48,8 @@ constexpr route_needs or_root(route_needs needs) {
   return needs;
 }
 
-/// Every read route accepts the parameter `at=master`, which makes a slave forward the request to the master.
+/// Every GET route, except those for the stream and for backups, accepts the parameter `at=master`, which makes a slave
+/// forward the request to the master.
 constexpr std::string_view place_parameter = "at";
 
 void list_routes(const call& asked);

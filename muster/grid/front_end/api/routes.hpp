@@ -56,11 +56,13 @@ struct backend {
 };
 
 enum class route_kind : std::uint8_t {
-  local,       ///< any replica answers
-  change,      ///< only the master answers
-  promotion,   ///< the master answers; if there is none, the replica named in the request does
-  disruption,  ///< stops servers; the master answers if possible, because it knows what else is being stopped
-  stream,      ///< the front end subscribes to a `live_feed`
+  local,      ///< any replica answers
+  change,     ///< only the master answers
+  promotion,  ///< the master answers; if there is none, the replica named in the request does
+  /// A restart or a drain. The master answers if possible, because it knows what else is being stopped. Otherwise any
+  /// replica answers.
+  disruption,
+  stream,  ///< the front end subscribes to a `live_feed`
 };
 
 /// What a front end must know of a request before it reads the body.
@@ -75,8 +77,8 @@ struct route_needs {
   return {.user = user, .address = sender.address, .is_proxied = sender.is_proxied, .replica = sender.replica};
 }
 
-/// Returns what the request's route needs. For an unknown route it returns the defaults, and `handle` reports the
-/// error.
+/// Returns what the request's route needs. For a malformed URL, an unknown route or an unknown parameter, it returns
+/// the defaults, and `handle` reports the error.
 [[nodiscard]] route_needs needs_of(const request& asked, std::string_view own_replica = {});
 
 /// The replica that a promotion or a read of the event log names. Empty for other requests.

@@ -29,7 +29,8 @@ using muster::to_time_text;
 
 /// The default time for which a server keeps running between its withdrawal from discovery and its restart.
 inline constexpr std::string_view restart_delay_default = "1s";
-/// Parses a duration such as `30s`. Fails with `invalid_argument` if it has no unit, or is longer than a day.
+/// Parses a duration such as `30s`. Fails with `invalid_argument` unless the text is a duration of up to a day. Only 0
+/// needs no unit.
 [[nodiscard]] result<duration> parse_delay(std::string_view text);
 
 }  // namespace muster::api

@@ -107,7 +107,7 @@ void roll_back(const call& asked) {
          fmt::format("rolling back to version {} deletes the data of {}; add --force to roll back anyway",
                      planned->version, registry::join_truncated(lost, ", "))});
   }
-  // Keep the application's stored update strategy, because `delay` and `stable` apply only to this rollback.
+  // Keep the application's stored update strategy, because the request's parameters apply only to this rollback.
   const auto& strategy = policy->strategy.emplace(catalog::strategy_of(*planned->stored));
   if (!asked.target.parameters.contains("delay")) policy->rolling_delay = strategy.delay;
   if (!asked.target.parameters.contains("stable")) policy->stable_time = strategy.stable_time;

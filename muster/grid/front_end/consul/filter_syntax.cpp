@@ -106,7 +106,8 @@ class filter_parser {
   using kind = filter_expression::kind;
   using operation = filter_test::operation;
 
-  /// An operand, read both as a value and as a selector. Only the operator that follows decides which it is.
+  /// An operand, read both as a value and as a selector. For the first operand of a test, only the operator that
+  /// follows decides which it is.
   struct operand {
     std::string text{};
     std::vector<std::string> path{};  ///< empty if it cannot be a selector

@@ -34,7 +34,7 @@ struct routed_request {
 [[nodiscard]] std::function<void(const result<void>&)> answer_with(api::responder done,
                                                                    const catalog::service_edit& edit);
 [[nodiscard]] api::response refusal_of(const error& cause);
-/// Makes the response for a request whose body could not be parsed into an edit.
+/// Makes the response for a request whose body or parameters `routed_request::edit_from` has rejected.
 [[nodiscard]] api::response refusal_of_body(const error& cause);
 /// Turns an error into Consul's form, which is plain text.
 [[nodiscard]] api::response as_plain_text(api::response answer);

@@ -38,7 +38,7 @@ reply_limits limits_of(const question& asked, carrier over) {
   reply_limits limits{bytes_max};
   // Decide whether a reply that is too long gets the truncation bit, or is shortened silently.
   // - Address replies are shortened silently, because HAProxy discards truncated ones and does not try TCP.
-  // - SRV replies get the bit, so that clients can fetch all instances over TCP. HAProxy accepts those.
+  // - SRV replies over UDP get the bit, so that clients can fetch all instances over TCP. HAProxy accepts those.
   // - SRV queries with EDNS and 512 bytes, HAProxy's default, are the exception. They may come through dnsmasq, which
   //   empties truncated replies.
   const bool is_srv = asked.type == record_type::srv;

@@ -24,7 +24,7 @@ enum class carrier : std::uint8_t { udp, tcp };
 struct lookups {
   std::set<std::string> services{};
   std::set<std::string> nodes{};
-  /// The on-demand services that must be started before the answer can list an instance.
+  /// Idle on-demand services. The answer has no instance until one of them has started.
   std::set<muster::services::wake_request> asleep{};
 
   friend bool operator==(const lookups&, const lookups&) = default;

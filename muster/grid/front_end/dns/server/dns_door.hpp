@@ -24,8 +24,8 @@ class dns_front_end {
     /// none can be fetched.
     std::function<result<std::shared_ptr<const services::view>>(const lookup_source&)> view_for;
     std::function<void(const services::wake_request&)> start_service;
-    /// Whether the data may be stale. If so, a negative answer becomes SERVFAIL, so that the resolver asks another
-    /// server.
+    /// Whether the data comes from a replica that knows that it may be missing changes. If so, a negative answer
+    /// becomes SERVFAIL, so that the resolver asks another server.
     std::function<bool()> is_outdated{[] { return false; }};
   };
 
