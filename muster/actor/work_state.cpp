@@ -75,7 +75,8 @@ void work_state::check_readable() const {
   if (!was_awaited_) throw std::logic_error{"an awaitable has no outcome yet: co_await it first"};
   if (is_taken) {
     throw std::logic_error{
-        "the outcome of this awaitable was already moved out; to read it more than once, co_await it as a variable"};
+        "the outcome of this awaitable was already moved out; to read it more than once, co_await it as a variable, "
+        "and do not return it from a handler"};
   }
   if (exception) std::rethrow_exception(exception);
 }

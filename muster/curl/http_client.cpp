@@ -202,8 +202,10 @@ class curl_client final : public http_client {
     }
     auto resolved = take_resolved();
     for (; !resolved; resolved = take_resolved()) {
-      if (!wait(deadline))
-        return fail(errc::unavailable, "the host name cannot be resolved, because the name servers do not answer");
+      if (!wait(deadline)) {
+        return fail(errc::unavailable, "the host name was not resolved, because {}",
+                    is_interrupted_ ? "the HTTP client has stopped" : "the name servers did not answer in time");
+      }
     }
     resolver_.reset();
     if (auto& addresses = *resolved; addresses && !addresses->empty()) {
@@ -247,9 +249,10 @@ result<std::unique_ptr<http_client>> make_http_client(client_settings settings) 
 result<http_response> call_url(const http_call& call) {
   auto server = endpoint_of(call.url);
   // The message does not repeat the URL, which may contain a password.
-  if (!server)
+  if (!server) {
     return fail(errc::invalid_argument,
                 "the URL is invalid; it must be http://host:port/path or https://host:port/path, without credentials");
+  }
   const auto client =
       make_http_client({*std::move(server), call.tls, "the", call.response_bytes_max, errc::permission_denied});
   if (!client) return fail(client.error());

@@ -39,7 +39,7 @@ void replicator::state::check_own_identity(const origin_id& from, const origin_i
   events_.push_back({event_kind::forgotten_self, self_,
                      fmt::format("member {} rejects this node's incarnation {} (reason: {}); this node rejoins "
                                  "automatically with an incarnation above {}",
-                                 from, mentioned, to_string(*reason), highest_refused_own_incarnation_)});
+                                 from, self_.incarnation, to_string(*reason), highest_refused_own_incarnation_)});
 }
 
 void replicator::state::supersede(const origin_id& older, const origin_id& newer, instant now) {

@@ -104,7 +104,7 @@ void replicator::state::handle(const origin_id& from, const digest& digest, inst
   for (const digest_line& line : digest.lines) {
     const node_hash name_hash = hash_of_name(line.origin.node);
     if (name_hash < digest.first || name_hash > digest.last) {
-      report_malformed(from, "a digest that lists a node outside the hash range that the digest covers", now);
+      report_malformed(from, "a digest entry for a node outside the digest's hash range", now);
       continue;
     }
     const origin_record* const local_copy = table_.find(line.origin.node);

@@ -127,7 +127,7 @@ std::string explain_purpose(const verified_chain& chain, std::string_view side) 
 
 std::string remedy_for_distrust(const verified_chain& chain) {
   constexpr std::string_view caution =
-      "trusting a root also trusts every certificate from the CAs below it, so prefer a root that is used only for "
+      "trusting a root means trusting every certificate from the CAs below it, so prefer a root that is used only for "
       "Muster";
   const std::string& issuer = chain.entries.back().issuer;
   switch (chain.trust_error->code) {
