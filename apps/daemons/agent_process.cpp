@@ -130,7 +130,7 @@ result<void> agent_process::start_https(const config::property_map& properties,
   if (!settings_.https) return {};
   auto* certificate = ice::tls_context_of(communicator);
   if (certificate == nullptr) {
-    return fail(errc::invalid_argument, "the plug-in IceSSL is not loaded; start the agent with --tls");
+    return fail(errc::invalid_argument, "the plug-in IceSSL is not loaded; set Ice.Plugin.IceSSL=IceSSL:createIceSSL");
   }
   auto server = start_http(*settings_.https, certificate);
   if (!server) return fail(server.error());

@@ -101,8 +101,9 @@ os::passed_sockets node_process::hand_over() {
 result<void> node_process::check() {
   if (auto opened = open_communicator(); !opened) return opened;
   if (settings_.agent && settings_.agent->https && ice::tls_context_of(communicator_) == nullptr) {
-    return fail(errc::invalid_argument,
-                "Muster.Agent.Https.Endpoint: the plug-in IceSSL is not loaded; start the agent with --tls");
+    return fail(
+        errc::invalid_argument,
+        "Muster.Agent.Https.Endpoint: the plug-in IceSSL is not loaded; set Ice.Plugin.IceSSL=IceSSL:createIceSSL");
   }
   // Reject an unusable certificate, unless the running daemon's is unusable too: then a reload loses nothing, and an
   // upgrade must stay possible. An older daemon does not report its certificate's state. In that case, reject only if

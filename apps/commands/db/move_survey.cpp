@@ -136,7 +136,9 @@ result<move_survey> move_survey::take(const ice::admin_client& client, const tra
   warn_of(servers->disabled, "these servers are disabled, and stay disabled after the migration");
   warn_of(servers->running,
           "these servers with manual activation are running; start them again after their nodes have migrated");
-  warn_of(servers->unknown, "cannot find out whether these servers are disabled, because their nodes do not answer");
+  warn_of(
+      servers->unknown,
+      "cannot find out whether these servers are disabled, because their nodes do not answer or may be shutting down");
   return out;
 }
 

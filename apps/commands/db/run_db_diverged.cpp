@@ -199,7 +199,7 @@ int discard_diverged(const config::show_diverged_tail& command) {
   if (!*was_undecided) {
     return fail_diverged(
         {errc::not_found,
-         fmt::format("'{}' has no pending changes to discard; give the file that `muster status` names",
+         fmt::format("no pending changes to discard are recorded for '{}'; give the file that `muster status` names",
                      command.file)});
   }
   print_result(command.writes_json, {{"discarded", true}},

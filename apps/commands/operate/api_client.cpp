@@ -56,12 +56,7 @@ result<json::value> call_route(const route_caller& call, const std::string& meth
   if (!answer) return fail(answer.error());
   json::error_code damage;
   auto body = json::parse(answer->body, damage);
-  if (damage) {
-    return fail(errc::corrupt,
-                "the registry's answer is not JSON (HTTP status {}); check that the address is that of a Muster agent "
-                "or replica",
-                answer->status);
-  }
+  if (damage) return fail(errc::corrupt, "the registry's answer is not JSON (HTTP status {})", answer->status);
   if (answer->status != 200) return fail(code_of_refusal(body), "{}", with_version_hint(field(body, "error")));
   return body;
 }

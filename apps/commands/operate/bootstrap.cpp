@@ -44,7 +44,7 @@ result<json::value> check_new_grid(const config::property_map& properties) {
       return field(node, "name") == name && !field(node, "host").empty();
     };
     if (field(replica, "state") != "active" || std::ranges::none_of(status->at("nodes").as_array(), is_its_node)) {
-      return fail(errc::unavailable, "server agent '{}' has not joined the grid yet; see `muster status`", name);
+      return fail(errc::unavailable, "server agent '{}' has not joined it yet; see `muster status`", name);
     }
   }
   return status->at("replicas");

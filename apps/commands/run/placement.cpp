@@ -80,7 +80,7 @@ result<placed_copies> place_copies(const config::deploy_program& wanted, bool ha
     if (++copies_on[node] > 1 && has_fixed_port) {
       return fail(errc::invalid_argument,
                   "with --port each copy needs a node of its own, and there are too few nodes for {} copies; lower "
-                  "--copies, or omit --port",
+                  "--copies, or use more nodes",
                   wanted.copies);
     }
   }

@@ -63,7 +63,8 @@ result<std::string> check_of(const config::deploy_program& wanted) {
                        std::ranges::any_of(wanted.environment, has_port);
   if (wanted.check == "none" && wanted.is_on_demand) {
     return fail(errc::invalid_argument,
-                "--on-demand needs a check, because callers wait until the program is healthy; remove `--check none`");
+                "--on-demand needs a check, because callers wait until the program is healthy; give --check a value "
+                "other than `none`");
   }
   if (wanted.check == "none" && wanted.restarts_failing) {
     return fail(errc::invalid_argument,

@@ -27,7 +27,7 @@ result<void> append_token_line(const std::string& path, std::string line) {
   auto written = os::write_all(file.get(), bytes{line.begin(), line.end()}, path);
   // Undo a partial write, because an incomplete line would invalidate all tokens in the file.
   if (!written && ::ftruncate(file.get(), size) != 0) {
-    written.error().message += "; remove the file's incomplete last line";
+    written.error().message += "; remove the file's last line if it is incomplete";
   }
   return written ? os::sync_file(path) : written;
 }

@@ -37,7 +37,7 @@ class hcl_parser {
       auto value = key ? read_item_value(depth) : fail(key.error());
       if (!value) return value;
       if (!add(out, *key, *std::move(value))) {
-        return expected("a repeated name to have only plain values, or only blocks and lists");
+        return expected("the same kind of value wherever a name is repeated: either plain values, or blocks and lists");
       }
       take(",");
     }
