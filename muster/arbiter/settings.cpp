@@ -127,8 +127,9 @@ result<options> complete_options(options settings, const pod_environment& pod) {
   if (settings.kind != "etcd" && settings.kind != "kubernetes") {
     return fail(errc::invalid_argument, "the arbiter's kind is '{}', but must be etcd or kubernetes", settings.kind);
   }
-  if (settings.key.empty())
+  if (settings.key.empty()) {
     return fail(errc::invalid_argument, "the arbiter needs a key, which names its record, but the key is empty");
+  }
   if (settings.kind == "etcd") return complete_for_etcd(std::move(settings));
   return complete_for_kubernetes(std::move(settings), pod);
 }

@@ -42,9 +42,7 @@ result<property_map> parse_property_list(std::string_view list) {
     const std::size_t equals = entry.find('=');
     const std::string name{trim(entry.substr(0, equals), " \t")};
     // Reject an entry such as -h, which is probably part of an endpoint that was not put in quotes.
-    if (name.empty() || name.starts_with('-')) {
-      return fail(errc::invalid_argument, "'{}' is not a property (put a value with spaces in quotes)", entry);
-    }
+    if (name.empty() || name.starts_with('-')) return fail(errc::invalid_argument, "'{}' is not a property", entry);
     out[name] = equals == std::string_view::npos ? "1" : trim(entry.substr(equals + 1), " \t");
   }
   std::erase_if(out, [](const auto& property) { return property.second.empty(); });

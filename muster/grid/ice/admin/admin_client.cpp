@@ -64,10 +64,8 @@ result<void> request_change(const IceGrid::AdminPrx& admin, const admin_client::
                 "the connection to the registry was lost, so the change may or may not be stored; a registry also "
                 "closes the connection if the application is larger than its Ice.MessageSizeMax");
   } catch (const Ice::InvocationTimeoutException&) {
-    return fail(
-        errc::outcome_unknown,
-        "the registry did not answer in {} s, so the change may or may not be stored; check with `muster app describe`",
-        deployment_timeout_ms / 1000);
+    return fail(errc::outcome_unknown, "the registry did not answer in {} s, so the change may or may not be stored",
+                deployment_timeout_ms / 1000);
   } catch (const Ice::Exception&) {
     return fail(admin_call_error());
   }

@@ -30,6 +30,11 @@ class change_applier {
   /// Applies the change. Returns the proxy that it replaced or removed, as text; empty if there was none.
   result<std::string> apply(const catalog::change& change) const {
     const auto* services = std::get_if<catalog::change_services>(&change);
+    if (services != nullptr && catalog::is_external(services->edit)) {
+      return fail(errc::unsupported,
+                  "external services cannot be changed through IceGrid's interface; apply this change through an "
+                  "agent, with --agent");
+    }
     if (services != nullptr && !std::holds_alternative<catalog::report_check>(services->edit) &&
         !std::holds_alternative<catalog::judge_adapter>(services->edit)) {
       return fail(errc::unsupported,

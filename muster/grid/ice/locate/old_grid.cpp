@@ -136,10 +136,9 @@ class peer_finder final : public Ice::Object {
         old_grid::patience::full,
         [pending = IceInternal::IncomingAsync::create(incoming)](const std::optional<old_grid::answer>& answer) {
           if (!answer) {
-            return fail_dispatch(
-                *pending,
-                {errc::unavailable,
-                 "IceGrid does not answer at Muster.Registry.IceGrid.Locator; check that icegridregistry is running"});
+            return fail_dispatch(*pending, {errc::unavailable,
+                                            "IceGrid does not answer at Muster.Registry.IceGrid.Locator; check that "
+                                            "icegridregistry runs at that address"});
           }
           pending->writeParamEncaps(answer->body.data(), static_cast<Ice::Int>(answer->body.size()), answer->is_ok);
           pending->completed();

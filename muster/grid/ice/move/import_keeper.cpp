@@ -95,10 +95,9 @@ result<std::unique_ptr<import_keeper>> import_keeper::start(const std::filesyste
     if (!repairs) return fail(repairs.error());
     out->repairs_ = *std::move(repairs);
     out->trouble_ = std::make_shared<const std::string>(
-        out->notes_
-            ? not_read_yet
-            : "this master's database was not imported from the running IceGrid, so it does not copy new registrations "
-              "from there; see `muster db import --from-icegrid`");
+        out->notes_ ? not_read_yet
+                    : "this master has no record of an import from the running IceGrid, so it does not copy new "
+                      "registrations from there; see `muster db import --from-icegrid`");
     out->reporter_.post([keeper = out.get()] { keeper->keep_reporting(); });
   }
   if (out->notes_) out->follower_.post([keeper = out.get()] { keeper->keep_following(); });

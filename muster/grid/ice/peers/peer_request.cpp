@@ -39,7 +39,7 @@ std::string failed_attempt::reason() const {
   if (found == finding::closed_after_handshake) {
     return "the peer closes the connection after the TLS handshake, so it probably rejects this machine's certificate";
   }
-  if (found == finding::other_peer) return "this address leads to another replica than the expected one";
+  if (found == finding::other_peer) return "this address leads to another replica, not the expected one";
   if (address.is_unresolved()) return "the host name cannot be resolved";
   // Cut off the local address, because its port differs with each attempt.
   const auto text = to_text(cause);

@@ -335,7 +335,8 @@ std::shared_ptr<Ice::ObjectPrx> replica_transport::discovery_round::apply_tls_re
     log_once(
         passed_over(), other->ice_getEndpoints().front()->toString(),
         "that replica is skipped, because it has no internal endpoint with TLS and this replica uses only TLS; add an "
-        "ssl endpoint to its IceGrid.Registry.Internal.Endpoints, or list its locator with ssl in Ice.Default.Locator");
+        "ssl endpoint to its IceGrid.Registry.Internal.Endpoints, or allow unencrypted replication with it by listing "
+        "its locator with ssl in Ice.Default.Locator");
   }
   return secure;
 }

@@ -46,7 +46,7 @@ void replica_transport::inspect(replication::peer_id slave, const node_protocol:
     const auto cause = to_error(failure);
     done(fail(errc::outcome_unknown, "{}",
               cause.code == errc::incompatible
-                  ? "the replica's version is too old to serve admin facets or output files; upgrade it"
+                  ? cause.message + "; if the replica is too old to serve admin facets or output files, upgrade it"
                   : cause.message));
   };
   const auto on_reply = [done](const replica_servant::byte_range& reply) {

@@ -100,7 +100,7 @@ claim_verdict check_sole_claim(const candidacy& slave, prng& random) {
       std::max({next.term.number, slave.furthest.terms.current().number, slave.record ? slave.record->term.number : 0});
   next.term = term::begun_by(start.force ? term_origin::decision : term_origin::promotion,
                              std::max(highest + 1, verdict.new_term_number.value_or(0)), random);
-  return claim{next, "an operator has promoted it, although the arbiter does not list it as in sync"};
+  return claim{next, "an operator has promoted it, although the arbiter does not confirm that it is in sync"};
 }
 
 /// Whether this replica last ran as a master without an arbiter, and no slave has taken over since.
@@ -160,9 +160,9 @@ claim_verdict check_unlisted_claim(const candidacy& slave, const result<void>& u
                 fmt::join(record->names(), "' or '"), slave.record_removal);
   }
   return fail(errc::conflict,
-              "the arbiter does not list this replica as in sync, and only a replica in sync may take over; bring back "
-              "'{}' with its data, or make sure that it is stopped and give up its last changes with `muster replicas "
-              "promote --force NAME`",
+              "the arbiter does not confirm that this replica is in sync, and only a replica in sync may take over; "
+              "bring back '{}' with its data, or make sure that it is stopped and give up its last changes with "
+              "`muster replicas promote --force NAME`",
               fmt::join(record->names(), "' or '"));
 }
 

@@ -39,9 +39,9 @@ void leader::handle_proposal(ticket id, bytes change, instant now) {
 
 void leader::handle_barrier(ticket id, instant now) {
   if (proposals_.size() >= shared_.options.proposals_max) {
-    shared_.complete(id, fail(errc::limit_exceeded,
-                              "the master is overloaded: {} calls are waiting, which is the limit: try again later",
-                              shared_.options.proposals_max));
+    shared_.complete(
+        id, fail(errc::limit_exceeded, "{} calls are waiting at the master, which is the limit; try again later",
+                 shared_.options.proposals_max));
     return;
   }
   if (verification_ == verification::due_at_first_call) verify_still_master(now);

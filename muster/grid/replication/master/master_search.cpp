@@ -35,7 +35,7 @@ std::optional<step_down> master_search::observe(const self_description& other, i
   // Remember the other replica, or the next search or start might not find it.
   if (other.name != self.name) shared_.journal.remember_replica({other.name, other.endpoints}, now);
   if (shared_.options.has_arbiter || may_become_slave(self, other, shared_.configured_role())) {
-    return become_slave(fmt::format("'{}' reports that another master has taken over, in term {}", other.name,
+    return become_slave(fmt::format("replica '{}' has a newer or conflicting history, in term {}", other.name,
                                     other.history.terms.current()));
   }
   return step_down{.reason = *reason + shared_.location_suffix(other),

@@ -14,16 +14,17 @@ void proposals::add(ticket id, bytes change) {
     return;
   }
   if (size() >= shared_.options.proposals_max) {
-    shared_.complete(id, fail(errc::limit_exceeded,
-                              "the master is overloaded: {} changes are waiting, which is the limit: try again later",
-                              shared_.options.proposals_max));
+    shared_.complete(
+        id, fail(errc::limit_exceeded, "{} changes are waiting at the master, which is the limit; try again later",
+                 shared_.options.proposals_max));
     return;
   }
   if (held_bytes_ + change.size() > shared_.options.proposal_bytes_max) {
-    shared_.complete(id, fail(errc::limit_exceeded,
-                              "the master is overloaded: {} bytes of changes are waiting, and {} more would exceed the "
-                              "limit of {}: try again later",
-                              held_bytes_, change.size(), shared_.options.proposal_bytes_max));
+    shared_.complete(
+        id,
+        fail(errc::limit_exceeded,
+             "{} bytes of changes are waiting at the master, and {} more would exceed the limit of {}; try again later",
+             held_bytes_, change.size(), shared_.options.proposal_bytes_max));
     return;
   }
   held_bytes_ += change.size();

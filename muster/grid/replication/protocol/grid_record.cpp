@@ -90,7 +90,7 @@ result<grid_record> parse_grid_record(std::string_view text) {
   if (is_valid && !out.database.is_none() && !out.term.is_none() && !out.holder.name.empty()) return out;
   return fail(errc::corrupt,
               "the arbiter's record is not a valid record of a Muster grid; choose another "
-              "Muster.Registry.Arbiter.Key, or delete it if no other program uses it");
+              "Muster.Registry.Arbiter.Key, or delete the record if no other program uses it");
 }
 
 }  // namespace muster::replication

@@ -16,9 +16,10 @@ result<void> rejoin_runner::check_role() const {
   if (shared_.role() == role::master &&
       (shared_.options.has_arbiter || shared_.describe_self().evidence.has_active_slaves)) {
     return fail(errc::conflict,
-                "'{}' is the master of other replicas, so it cannot rejoin; first promote one of them, or run `muster "
-                "replicas rejoin` for each of them",
-                name);
+                "'{}' is the master of other replicas, so it cannot rejoin; first promote one of them{}", name,
+                shared_.options.has_arbiter
+                    ? ""
+                    : ", or run `muster replicas rejoin` for each of them at the master that you want to keep");
   }
   return {};
 }
@@ -119,8 +120,9 @@ result<bool> rejoin_runner::may_copy(bool is_idle, instant now) const {
                 "would block all changes until it can; repair the arbiter first",
                 name);
   }
-  if (now >= progress.stage_ends_at)
+  if (now >= progress.stage_ends_at) {
     return fail(errc::unavailable, "replica '{}' is busy, so the rejoin has not begun; try again", name);
+  }
   return is_idle;
 }
 

@@ -36,8 +36,8 @@ void copying::handle_file_saved(const result<std::string>& path, instant now) {
 void copying::begin_rejoin_copy(const std::string& backup_note, instant now) {
   const auto& name = shared_.options.name;
   shared_.report(event_kind::became_slave, name,
-                 fmt::format("'{}' copies the database of '{}', because an operator ran `muster replicas rejoin`{}",
-                             name, entry_.source.replica.name, backup_note));
+                 fmt::format("'{}' copies the database of '{}', because an operator has asked it to rejoin{}", name,
+                             entry_.source.replica.name, backup_note));
   copy_.emplace(shared_, entry_.source, now);
 }
 

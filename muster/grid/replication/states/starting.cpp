@@ -244,7 +244,7 @@ void starting::finish() {
 void starting::fall_back_to_slave(const std::string& objection, instant now) {
   const auto& name = shared_.options.name;
   shared_.report(event_kind::became_slave, name,
-                 fmt::format("'{}' runs as a slave, because it is not allowed to be the master: {}", name, objection));
+                 fmt::format("'{}' runs as a slave, because it cannot be the master: {}", name, objection));
   if (is_promotion()) {
     const bool is_bootstrap = shared_.operation.get<operations::bootstrap>() != nullptr;
     shared_.operation.finish(fail(errc::conflict, "'{}' {}: {}", name,

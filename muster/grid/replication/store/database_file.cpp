@@ -21,8 +21,9 @@ result<void> keep_file(const std::filesystem::path& file, const std::filesystem:
   std::error_code failure;
   std::filesystem::create_hard_link(file, name, failure);
   if (failure && std::filesystem::copy_file(file, name, failure)) return sync_file(name);
-  if (failure)
+  if (failure) {
     return storage_failure(failure.value(), fmt::format("cannot save the old database file as '{}'", name.string()));
+  }
   return {};
 }
 
