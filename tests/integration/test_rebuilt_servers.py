@@ -108,7 +108,7 @@ class RebuiltServersTest(EqualServersTest):
         self.wipe(*self.servers)
         self.bootstrap(self.a)
         self.a.wait_health({"n/web-1": "passing"}, "web")
-        self.assertIn("the nodes for its new servers are down",
+        self.assertIn("the nodes for that service's new servers are down",
                       self.command("app", "sync", self.folder / "moved.xml", "--rolling", "--allow-down", status=1))
         self.assertTrue(is_alive(pid))
 

@@ -115,8 +115,8 @@ result<void> check_can_roll(const descriptor::contents& before, const descriptor
     const auto found = new_holders.find(name);
     if (found == new_holders.end() || found->second == holder) continue;
     return fail(errc::conflict,
-                "this update cannot roll out one server at a time, because {} moves from {} to {}; use `muster app "
-                "sync` without --rolling, which updates all affected servers at once",
+                "this update cannot roll out one server at a time, because {} moves from {} to {}; to update all "
+                "affected servers at once, use `muster app sync` without --rolling",
                 name, holder, found->second);
   }
   return {};

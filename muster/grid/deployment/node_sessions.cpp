@@ -50,9 +50,10 @@ void node_sessions::handle_hello(connecting_node node) {
       pending_challenge->second.deadline = shared_.now + shared_.settings.challenge_timeout;
     }
   } else if (challenges_.contains(name)) {
-    refuse(node,
-           {errc::unavailable,
-            fmt::format("another process is also trying to connect as node '{}'; give each node its own name", name)});
+    refuse(node, {errc::unavailable,
+                  fmt::format(
+                      "another process is also trying to connect as node '{}'; check that no two nodes have this name",
+                      name)});
   } else {
     send(name, node_protocol::ping{shared_.replica.status.log_position});
     node_names_.emplace(node.link, name);

@@ -135,11 +135,10 @@ void own_servers::check_caller(const call_pointer& call, const registration& wan
   const auto decide = [=, this, server = owner.status.id](caller_relation relation) {
     if (relation == caller_relation::own) return carry_out(call, wanted, server);
     if (relation == caller_relation::foreign || !should_run) {
-      return refuse(
-          call, wanted,
-          fmt::format(
-              "under TLS, only the processes of server '{}' may register '{}', and the caller is not one of them",
-              server, wanted.id));
+      return refuse(call, wanted,
+                    fmt::format("under TLS, only the processes of server '{}' may register '{}', and the node does not "
+                                "recognize the caller as one of them",
+                                server, wanted.id));
     }
     // Retry shortly, because the server's process is not known yet: the node has not seen the program start, or has not
     // seen its wrapper script exit.

@@ -43,7 +43,7 @@ event awaiting_plan(const std::string& server) {
   return event{severity::warning, "server_awaits_replica"}
       .with("server", server)
       .with("message",
-            "the server is not started, because the replica has only an older version of it; bring an up-to-date "
+            "the server is not started, because the replica lacks its latest change; bring an up-to-date "
             "replica back (see `muster status`)");
 }
 

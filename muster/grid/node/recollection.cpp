@@ -40,8 +40,8 @@ result<recollection> recall(const result<bytes>& grid_file, const result<bytes>&
   }
   if (names_another_grid(configured, *grid)) {
     forget(
-        fmt::format("the node has left its previous grid (database {}), because none of its configured addresses "
-                    "belongs to that grid",
+        fmt::format("the node has left its previous grid (database {}), because none of its configured addresses is a "
+                    "known address of that grid",
                     grid->database));
     out.leaves_grid = true;
     return out;

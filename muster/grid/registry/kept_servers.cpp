@@ -87,8 +87,8 @@ result<void> check_spares_kept_servers(const published_state& state, const IceGr
         "this deployment differs from the application's servers that are still running, and " + to_string(found);
     if (!startable_services.contains(in_lower_case(found.service))) {
       return fail(errc::conflict,
-                  "{}; the nodes for its new servers are down or drained, or have failing disks, so bring one of them "
-                  "back, or deploy the version that is running",
+                  "{}; the nodes for that service's new servers are down or drained, or have failing disks, so bring "
+                  "one of them back, or deploy the version that is running",
                   cause);
     }
     if (accepts_outage) continue;

@@ -211,10 +211,10 @@ template <typename Registration>
 void registrar::take_forwarded(replication::peer_id from, Registration registration, registration_done done) {
   strand_.post([this, from, registration = std::move(registration), done = std::move(done)]() mutable {
     if (!driver_.replica().is_active_slave(from)) {
-      return done(tl::unexpected<registration_refusal>{
-          {registration_failure::unavailable,
-           "the master has rejected the registration, because the replica that forwarded it is not an active slave; "
-           "try again when the slave has caught up"}});
+      return done(
+          tl::unexpected<registration_refusal>{{registration_failure::unavailable,
+                                                "the registration was rejected, because the replica that forwarded it "
+                                                "is not an active slave, or the master has changed; try again later"}});
     }
     if (auto allowed = check_caller(registration); !allowed) return done(std::move(allowed));
     if (!pass_to_node(registration, done)) register_on_master(std::move(registration), std::move(done));

@@ -224,8 +224,8 @@ void local_services::roll_back(const batch& failed) {
   if (const auto defined = failed.defined ? define(*failed.defined) : result<void>{}; !defined) {
     ready_.events.push_back(event{severity::error, "definitions_lost"}.with(
         "message",
-        "the services from the definition files could not be applied again after a failed disk write; check the disk, "
-        "and reload the agent: " +
+        "the services from the definition files could not be applied again after a failed disk write (check the disk, "
+        "and reload the agent): " +
             defined.error().message));
   }
 }

@@ -203,11 +203,10 @@ findings examine_node(std::string_view name, bool is_needed, bool is_lost, const
     }
     if (is_needed && !node->may_run_programs) {
       out.push_back(
-          {kind::installation_failed,
-           fmt::format(
-               "node '{}' has servers, but its certificate does not allow it to run "
-               "programs; create one with `muster tls certificate` and without --no-programs, or move the servers",
-               name)});
+          {kind::installation_failed, fmt::format("node '{}' has servers, but its certificate does not allow it to run "
+                                                  "programs; create a new certificate with `muster tls certificate` "
+                                                  "(omit --no-programs), or move the servers",
+                                                  name)});
     }
   }
   return out;

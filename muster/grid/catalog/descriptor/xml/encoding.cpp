@@ -104,7 +104,7 @@ result<std::string> decode_text(std::string_view file, std::string_view content,
   if (detected.empty() && *text != content && utf8_prefix_length(content) == content.size()) {
     warnings.push_back(with_position(file, {},
                                      fmt::format("the file looks like UTF-8, but is read as {} because it declares "
-                                                 "that encoding; correct its <?xml ...?> declaration",
+                                                 "that encoding; if it is UTF-8, correct its <?xml ...?> declaration",
                                                  encoding)));
   }
   if (text->starts_with(utf8_bom)) text->erase(0, utf8_bom.size());
