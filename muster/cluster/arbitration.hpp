@@ -57,7 +57,7 @@ class arbitration {
   /// The other nodes that may be running singletons or entities. This node needs their consent before it takes over any
   /// work, even if it cannot reach them.
   [[nodiscard]] std::set<actor_node> possible_owners() const;
-  /// True while this leaving node is still trying to remove its entry from the arbiter's roster.
+  /// True after `handle_leave`, until this node's entry is gone from the roster or the time for its removal is up.
   [[nodiscard]] bool is_releasing(instant now) const noexcept { return may_be_listed_ && now < release_by_; }
   /// Explains why this node has no lease. Returns an empty string if the node does not want a lease.
   [[nodiscard]] std::string obstacle() const;

@@ -29,8 +29,9 @@ class arrivals final : public std::enable_shared_from_this<arrivals> {
   /// Creates the `destination` for messages of the type `name` to the actor `to`. Returns null if messages of this type
   /// must be decoded with `decode_here`, instead of in their receiver's turn.
   ///
-  /// Delivery failures are reported to the sender over `link`. For a sender whose release has no links, pass a null
-  /// `link`, and name the sender in `old_peer`.
+  /// A failure in the receiver's turn is reported to the sender over `link`. For a sender whose release has no links,
+  /// pass a null `link`, and name the sender in `old_peer`. The node's actor then gets a `node_input::undelivered`
+  /// instead.
   [[nodiscard]] std::shared_ptr<const destination> destination_of(actor_address to, std::string_view name,
                                                                   std::shared_ptr<peer_link> link,
                                                                   actor_node old_peer = {}) const;

@@ -18,7 +18,7 @@ constexpr int transfer_factor = 5;
 /// the cause is usually overload and not message loss. Greeting them all would add to that load.
 constexpr std::size_t greetings_per_round_max = 8;
 
-/// Sends a gossip greeting to at most `greetings_per_round_max` members. Consecutive rounds rotate through all members.
+/// Sends a gossip greeting to at most `greetings_per_round_max` members. Consecutive rounds rotate through `members`.
 void greet_some(const auto& members, std::size_t round, gossip::replicator& registrations) {
   const std::size_t stride = (members.size() + greetings_per_round_max - 1) / greetings_per_round_max;
   std::size_t position = 0;

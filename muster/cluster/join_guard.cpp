@@ -39,8 +39,8 @@ void join_guard::handle_dialed(const std::string& address, const result<void>& o
       const bool is_certain = outcome || outcome.error().code == errc::unavailable;
       if (is_certain || std::exchange(earlier->second.has_failed_otherwise, true)) known.rejections.erase(earlier);
     }
-    // The handshake succeeded, so accept incoming connections again. This is necessary because a seed that admits this
-    // node opens its own connection to answer.
+    // If the handshake has succeeded and no rejection is left, accept incoming connections again. This is necessary
+    // because a seed that admits this node opens its own connection to answer.
     if (outcome && known.rejections.empty()) known.has_met_rejection = false;
   });
 }

@@ -30,7 +30,7 @@ class local_paths {
 
   /// The incarnation of the actor at this path, or `no_actor` if there is none. It is sent in a `path_answer`.
   [[nodiscard]] actor_incarnation answer(const std::string& path) const;
-  /// Call this when the node starts to leave the cluster. From now on, `answer` returns `no_actor` for every path.
+  /// Call this when the node is leaving the cluster. From now on, `answer` returns `no_actor` for every path.
   void handle_leaving();
 
   /// Whether a watch of `target` is a watch of a path, which this class manages, rather than of one specific actor.

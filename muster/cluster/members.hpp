@@ -46,9 +46,9 @@ struct member_snapshot {
   actor_node self;
   cluster::phase phase{cluster::phase::joining};
   std::string why_ended;  ///< why the node was forced to leave; otherwise empty
-  /// Whether this node may act as a part of the cluster. False once the node has ended. With the option
-  /// `keep_majority`, it is also false while the node has had no recent contact with a majority. While it is false, the
-  /// receptionist's listings on this node offer no actors (`refs` is empty).
+  /// Whether this node may do work that only one side of a partition may do. False once the node has ended. With the
+  /// option `keep_majority`, it is also false while the node has had no recent contact with a majority. While it is
+  /// false, the receptionist's listings on this node offer no actors (`refs` is empty).
   bool serves{true};
   std::vector<member> members;
   bool will_rejoin{false};  ///< the node was forced to leave, and will rejoin automatically (`options::rejoin`)

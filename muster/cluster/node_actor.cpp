@@ -76,8 +76,8 @@ bool node_actor::call_user_code(context& self, std::string_view activity, Functi
 
 void node_actor::on_start(context& self) {
   exchange_.links().start(self.self());
-  // With TLS, forbid forming a new cluster until `receive` has asked the `join_guard` whether a seed has rejected this
-  // node's certificate.
+  // With TLS, forbid forming a new cluster until `receive` has asked the `join_guard` whether a certificate problem may
+  // be hiding a running cluster from this node.
   if (join_guard_ != nullptr) core_->set_may_form_cluster(false);
   poll_core(self);
 }
@@ -97,8 +97,8 @@ void node_actor::receive(context& self, node_message message) {
   if (!self.is_running_inline()) handle_urgent(self);
   std::visit([&](auto& item) { handle(self, item); }, message);
   if (unpolled_bytes_ >= unpolled_bytes_max) poll_core(self);
-  // Poll the core once the mailbox is empty. Skip this for `wake_up`, after which `handle_urgent` has already polled if
-  // necessary, and for `flush_link`, which rarely touches the core.
+  // Have `on_drained` poll the core, normally once the mailbox is empty. Skip this for `wake_up`, after which
+  // `handle_urgent` has already polled if necessary, and for `flush_link`, which rarely touches the core.
   if (!std::holds_alternative<node_input::wake_up>(message) &&
       !std::holds_alternative<node_input::flush_link>(message)) {
     self.call_when_drained();
@@ -494,8 +494,9 @@ void node_actor::add_observer(context& self, const std::shared_ptr<registration_
   for (const actor_node& node : core_->reported_unreachable()) {
     snapshot.nodes.push_back({node, registration_news::reach::unreachable});
   }
-  // Report `serves` (whether this node is sure of a majority) only if the observer may assume a wrong value. A new
-  // observer assumes true, but an observer from before a rejoin may last have heard false.
+  // `serves` is false while a node with `keep_majority` cannot be sure of a majority. Report it only if the observer
+  // may assume a wrong value. A new observer assumes true, but an observer from before a rejoin may last have heard
+  // false.
   if (is_inherited || !core_->serves()) snapshot.serves = core_->serves();
   snapshot.view = core_->view();
   observers_.push_back(observer);

@@ -164,8 +164,8 @@ class node_core {
     return options_.membership.keep_majority ? options_.seeds.size() : 0;
   }
   [[nodiscard]] duration majority_delay() const noexcept { return options_.membership.majority_delay; }
-  /// The time until which this node is sure of a majority, even without further input. Returns `now` if it has no
-  /// majority.
+  /// The time at which `serves` becomes false if this node gets no more input, or `now` if it is false already. Without
+  /// `keep_majority`, the time is `instant_never`.
   [[nodiscard]] instant serves_until(instant now) const { return serves_ ? participant_->serves_until(now) : now; }
   /// The time until which this node has a quorum: more than `seed_count() / 2` votes, including its own. A member votes
   /// for this node by answering its ping, unless the answer says that this node is unreachable. Each vote expires.
@@ -193,7 +193,8 @@ class node_core {
   /// Returns the member that sent the frame, or null for a non-member. If the sender may be about to become a member,
   /// the frame is buffered in `early_frames_`.
   [[nodiscard]] const known_node* sender_of(const frame_view& frame, instant now);
-  /// Logs a warning about rejected input from a peer. Each kind of offence is logged only once per peer.
+  /// Logs a warning about a frame, a join or a watch between this node and a peer that was rejected. Each kind of
+  /// offence is logged only once per peer.
   void log_offence(std::string_view offence, std::string_view offender, std::string_view reason);
 
   // Output.

@@ -303,7 +303,7 @@ void node_core::handle_member_event(const membership::event& event, instant now)
 void node_core::handle_member_up(const membership::member_ptr& member, instant now) {
   const known_node* peer = peers_.find(member->name);
   if (peer != nullptr && peer->node.incarnation.value() > member->incarnation.value()) {
-    return;  // ignore the event, because this node already knows a later incarnation of the member
+    return;  // ignore the event: this node knows a later incarnation of the member from before its own rejoin
   }
   if (peer != nullptr && peer->node.incarnation.value() != member->incarnation.value()) {
     remove_peer(member->name, member_event_kind::removed, now);

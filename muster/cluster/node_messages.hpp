@@ -116,8 +116,8 @@ struct link_message {
   tell message;
   counted_bytes queued_bytes;
 };
-/// Asks the node to call `on_done` when its outgoing messages have been acknowledged or given up. See
-/// `remote_route::finish_sending`.
+/// Asks the node to call `on_done` when its outgoing messages have been acknowledged or given up, or when the wait for
+/// that times out. See `remote_route::finish_sending`.
 struct finish_sending {
   static constexpr bool skips_dead_letter = true;
   std::function<void()> on_done;

@@ -30,8 +30,8 @@ constexpr std::size_t packets_per_flush_max = 16;
 /// How many unhandled bytes a guest may have at a member before the guest applies backpressure to its own senders. It
 /// is half of the member's default limit (`guests::quota`), at which the member would stall the whole link.
 constexpr std::size_t guest_budget_bytes = std::size_t{16} * 1024 * 1024;
-/// The mailbox capacity that a guest assumes for a member that runs 0.6.0, whose flow control messages do not report a
-/// capacity. Such a member stalls the guest's link when more than this many of the guest's messages wait.
+/// The mailbox capacity that a guest assumes if a flow control credit reports none. Only a member that runs 0.6.0 sends
+/// a guest such a credit. That member stalls the guest's link when more than this many of the guest's messages wait.
 constexpr std::uint64_t old_member_capacity = 256;
 
 bytes link_frame_prefix(std::uint64_t cluster, const actor_node& from, const actor_node& to) {

@@ -40,8 +40,9 @@ struct registration_news {
 
   /// The changes, in the order in which they happened. They include the removal of departed nodes' registrations.
   std::vector<gossip::change> changes;
-  /// The changes in the reachability of nodes; each node starts as reachable. With `keep_majority`, a node is reported
-  /// as unreachable only when it has certainly stopped serving, so that no other node takes over its work too early.
+  /// The changes in the reachability of nodes; each node starts as reachable. With `keep_majority`, a silent node is
+  /// reported as unreachable only when it has certainly stopped serving, so that no other node takes over its work too
+  /// early. But while this node's own `serves` is false, all other members are reported as unreachable.
   std::vector<reachability> nodes;
   /// With `keep_majority`: whether this node's own registrations are valid; initially true. While this node cannot be
   /// sure of a majority, they are invalid, and `nodes` reports all peers as unreachable.
@@ -50,7 +51,8 @@ struct registration_news {
   /// old incarnation and adds it to the new one. For many registrations that takes several turns.
   std::optional<actor_node> new_identity;
   std::optional<closing> closed;
-  /// True if this node accepts registrations again, because it has rejoined. It has none of its own yet.
+  /// True if this node accepts registrations again after `closed`, because it has joined again. It has none of its own
+  /// yet.
   bool reopened{false};
   /// Whether the listings are complete once the changes above are applied. It may repeat the last value.
   std::optional<view_state> view{};

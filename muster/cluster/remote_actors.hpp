@@ -70,9 +70,9 @@ class remote_actors {
   void handle_node_up(const actor_node& node, instant now);
   void handle_node_unreachable(const actor_node& node);
   void handle_node_removed(const actor_node& node, instant now);
-  /// Ends the watches between this node and `node`, a former peer that has not reappeared since this node rejoined.
-  /// Unlike a removed node, `node` may return with the same incarnation, so the sequence numbers of the messages to and
-  /// from it are kept.
+  /// Ends the watches between this node and `node`, a peer from before this node rejoined. Call it when this node gives
+  /// up waiting for that peer to reappear as a member. Unlike a removed node, `node` may return with the same
+  /// incarnation, so the sequence numbers of the messages to and from it are kept.
   void handle_node_dropped(const actor_node& node);
   /// This node has left the cluster. Ends the watches on actors whose node is still unknown.
   void handle_cluster_left();

@@ -43,7 +43,8 @@ class transport_receiver {
   transport_receiver& operator=(const transport_receiver&) = delete;
   virtual ~transport_receiver() = default;
 
-  /// Handles an incoming frame. `authenticated_name` is the name in the sender's certificate, or empty without TLS.
+  /// Handles an incoming frame. `authenticated_name` is the name in the sender's certificate, or empty if the sender
+  /// has presented none.
   virtual void handle_frame(bytes frame, std::string_view authenticated_name) = 0;
   /// Handles a frame from a *line*: a guest's connection, which carries frames in both directions. Send replies to the
   /// address `line`.

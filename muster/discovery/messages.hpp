@@ -45,7 +45,7 @@ struct agent_state {
   static constexpr bool skips_dead_letter = true;
   actor_ref<std::variant<offers_wanted, listing_part>> agent;
   std::uint64_t offers_version{0};
-  std::optional<std::vector<service_instance>> offers{};  ///< the program's instances; omitted if already sent
+  std::optional<std::vector<service_instance>> offers{};  ///< omitted if this `offers_version` was already sent
   /// The services that the agent follows through this gateway. Maps each lower-case name to the index of the agent's
   /// latest listing, or to 0.
   std::map<std::string, std::uint64_t> followed{};

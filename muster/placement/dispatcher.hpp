@@ -118,8 +118,8 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   [[nodiscard]] bool lacks_singleton() const;
   /// Starts the singleton. Returns the new actor, or null if the singleton may not run on this node.
   [[nodiscard]] any_ref start_singleton();
-  /// Removes an actor that has ended, and moves its unhandled messages to a backlog for the key's next actor. Returns
-  /// true if the actor had failed to start.
+  /// Removes an actor that has ended, and puts the messages that it has left for its next host, if any, into a backlog.
+  /// Returns true if the actor had failed to start.
   bool handle_ended(const actor_ended& notice);
   void stop_idle();
   /// Sends the waiting messages that have a route now, and turns those that have waited too long into dead letters.
@@ -139,7 +139,7 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
     /// True if the queue's limits do not apply, because an actor left the message unhandled in a handoff, or because it
     /// counts against a guest's quota instead.
     bool is_exempt{false};
-    /// guests' requests for flow control credit, granted when this message leaves the queue.
+    /// The guests' requests for flow control credit, granted when this message leaves the queue.
     std::vector<std::unique_ptr<actor_kernel::envelope>> marks{};
   };
   using message_queue = std::list<waiting_message>;
@@ -166,7 +166,7 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
     std::size_t waiting_bytes{0};
     std::uint64_t slots_gained{0};
     std::uint64_t slots_lost{0};
-    std::optional<slot_set> told_slots;  ///< the slots to which a tell was sent since the last `take_told_slots`
+    std::optional<slot_set> told_slots;  ///< the next result of `take_told_slots`; unset before its first call
     refusal refuses{refusal::none};
     bool paces_guests{true};
     bool is_closed{false};
@@ -226,7 +226,9 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   /// For each slot, a lock-free hint whether the slot is local. It saves one lock acquisition when a message goes to
   /// another node.
   std::array<std::atomic<bool>, slots_max> may_be_local_{};
-  std::atomic<bool> has_guest_traffic_{true};  // a guest's message has arrived since the last `take_guest_traffic`
+  /// Whether a guest's message has arrived since the last `take_guest_traffic`. It starts as true, so that
+  /// `try_deliver` skips its check for guests until the first such call.
+  std::atomic<bool> has_guest_traffic_{true};
 };
 
 }  // namespace muster::placement

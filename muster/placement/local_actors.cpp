@@ -136,7 +136,7 @@ void local_actors::advance_leaving(std::size_t slot) {
   for (auto& [key, actor_entry] : by_slot_[slot]) {
     if (!actor_entry.is_leaving()) continue;
     actor_entry.rules.advance(*actor_entry.actor, due);
-    // If another host takes over, count the timeout from the start of the actor's latest coroutine, so that each
+    // If another host takes over, count the timeout anew whenever the actor begins a message for its key, so that each
     // coroutine gets the full `handover_timeout`.
     const instant since =
         std::max(leaving_since_[slot], has_successor_ ? actor_entry.rules.last_begun_at() : instant::min());

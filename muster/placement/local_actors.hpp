@@ -57,18 +57,19 @@ class local_actors {
   [[nodiscard]] actor_kernel::endpoint_ptr find(const key_endpoint& to) const;
 
   /// Asks the slot's actors to finish their work and stop. Returns true if all have already ended. Until then, call
-  /// this function or `list_leaving` repeatedly. Both move each actor to the next stage of its handoff (`residence`),
-  /// and stop waiting for its coroutines after `handover_timeout`.
+  /// this function or `list_leaving` repeatedly. Both move each actor to the stage of its handoff (`residence`) that is
+  /// due, and stop waiting for its coroutines after `handover_timeout`.
   [[nodiscard]] bool stop_all(std::size_t slot);
   void list_leaving(std::size_t slot, std::vector<kept_key>& keys);
-  /// Makes the slot's actors stop if their coroutines stall. See `life_driver::stop_when_stalled`.
+  /// Makes the slot's actors stop if, after `times.patient_until`, all their coroutines have stalled. See
+  /// `life_driver::stop_when_stalled`.
   void stop_stalled(std::size_t slot, const actor_kernel::stop_schedule& times) const;
   void stop_idle(std::size_t slot);
 
   [[nodiscard]] bool has_lease() const;
   [[nodiscard]] std::size_t size() const noexcept { return size_; }
   [[nodiscard]] std::size_t size_of(std::size_t slot) const noexcept { return by_slot_[slot].size(); }
-  /// The total number of coroutines that were cancelled because their actors had to stop.
+  /// The total number of coroutines that forced stops have destroyed. An actor's coroutines count once it has ended.
   [[nodiscard]] std::uint64_t lost_coroutines() const noexcept { return lost_coroutines_; }
 
  private:

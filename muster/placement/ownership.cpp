@@ -23,8 +23,8 @@ void ownership::handle_members(const cluster::member_snapshot& snapshot, const s
     if (member.node == self_) continue;
     peers_.emplace(member.node, former_peers[member.node]).first->second.is_reachable = member.is_reachable;
   }
-  // Add the nodes that the arbiter lists as peers. Leave them out of `members_hash_`, because members that cannot read
-  // the arbiter must compute the same hash.
+  // The possible owners are peers too. They add nothing to `members_hash_`, because members that cannot read the
+  // arbiter must compute the same hash.
   for (const actor_node& node : possible_owners) {
     if (!peers_.contains(node)) peers_.emplace(node, former_peers[node]).first->second.is_reachable = false;
   }

@@ -45,11 +45,12 @@ class ownership {
   /// Sets another minimum number of members that this node must see before it may become a host. Unlike
   /// `set_members_min`, this minimum applies only while no peer is a host yet.
   void set_first_host_members_min(std::size_t count) noexcept { first_host_members_min_ = count; }
-  /// Makes this node qualify as a host again, including the minimum from `set_first_host_members_min`. Call it when
-  /// other nodes may have formed a second cluster unnoticed.
+  /// Withdraws this node's permission to host, so that it must be admitted anew. The minimum from
+  /// `set_first_host_members_min` then applies again. Call it when other nodes may have formed a second cluster
+  /// unnoticed.
   void suspect_second_cluster() noexcept { waives_first_host_min_ = is_admitted_ = false; }
-  /// Updates the peers from the member list. `possible_owners` are the nodes that an arbiter lists. They count as peers
-  /// even if they are silenced or are not members.
+  /// Updates the peers from the member list. `possible_owners` are the nodes that may be running actors (see
+  /// `arbitration::possible_owners`). They count as peers even if they are silenced or are not members.
   void handle_members(const cluster::member_snapshot& snapshot, const std::set<actor_node>& silenced,
                       const std::set<actor_node>& possible_owners = {});
   /// Call it when this node's lease, its right to run actors, ends or is replaced. The node loses all its slots.
@@ -145,7 +146,7 @@ class ownership {
   bool waives_first_host_min_{false};
   actor_node self_;
   // The nodes that must confirm this node's claims: the other members, except those assumed to have stopped their
-  // actors, and the nodes that the arbiter lists as possible owners.
+  // actors, and the `possible_owners` of `handle_members`.
   std::map<actor_node, peer> peers_;
   std::uint64_t members_hash_{0};
   bool has_lease_{false};

@@ -40,7 +40,7 @@ class proxy {
   enum class stage : std::uint8_t { attaching, attached, detaching, confirming };
   struct guest_state {
     stage current{stage::attaching};
-    /// The guest is detached once the peers have confirmed this version of the node's status.
+    /// The guest is detached once all reachable peers have confirmed this version of the node's status.
     std::uint64_t version{0};
     slot_set lossy{};
   };

@@ -28,7 +28,7 @@ struct proxy_status {
   static constexpr bool skips_dead_letter = true;
 
   actor_node from{};
-  /// Confirms the guest's request to detach: all of its messages have reached the hosts.
+  /// Confirms the guest's request to detach: its messages have reached the hosts, unless they were lost (see `lossy`).
   bool is_detached{false};
   std::set<actor_node> hosts{};
   std::set<actor_node> reachable{};

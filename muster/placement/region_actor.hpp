@@ -78,8 +78,8 @@ class region_actor final : public actor<region_message> {
   bool review_kept(context& self, const slot_set& stopping);
   void warn_of_destroyed_coroutines(context& self);
   void warn_if_stalled(context& self);
-  /// Explains why this node cannot run the singleton or the entities. Empty if it can, or if it is not a host and no
-  /// messages are waiting.
+  /// Explains why this node cannot run the singleton or the entities. Empty if it can, or if it is leaving. If `host`
+  /// was not called here, it is also empty unless messages are waiting and no other host is known.
   [[nodiscard]] std::string obstacle() const;
   void warn_of_obstacle(context& self);
   void start_singleton(context& self);

@@ -24,7 +24,7 @@ class residence final : public actor_kernel::tenure {
     stays,
     finishes,    ///< the actor handles all messages for its key, and stops when it has no work left
     moves,       ///< like `finishes`, but another host takes over any unhandled messages
-    hands_over,  ///< the actor handles only the asks that its coroutines may await, and the messages queued before them
+    hands_over,  ///< the actor handles only the asks that its coroutines may need, and the messages queued before them
     closes,      ///< the actor handles no more messages for its key
   };
 
@@ -62,7 +62,7 @@ class residence final : public actor_kernel::tenure {
   bool winds_down_{false};  // the actor has seen all envelopes that were queued before its handoff began
   std::atomic<std::uint32_t> lost_coroutines_{0};
   std::atomic<instant> last_begun_at_{instant::min()};
-  // One more than the generation (the restart count) of the last instance that began to handle a message.
+  // One more than the generation of the last instance that began to handle a message.
   std::uint64_t served_generations_{0};
   // An ask that the actor's coroutines need. The actor may handle the queued messages up to and including this ask.
   actor_kernel::request_ptr served_ask_;

@@ -38,9 +38,9 @@ class route_table {
   /// True if the key's actor is on the remote node `host`. That is the node on which the actor is still finishing its
   /// work, if any, and otherwise the owner of its slot.
   [[nodiscard]] bool is_at(key_hash hash, const actor_node& host) const;
-  /// True if this node is giving up the key's slot, but no other node can start an actor for the key yet. Messages that
-  /// were meant for this node's actor are then still delivered here. If they were forwarded to the next owner, later
-  /// messages could overtake them.
+  /// True if the key's slot has stopped being local, but no other node can start an actor for the key yet. Messages
+  /// that were meant for this node's actor are then still delivered here. If they were forwarded to the next owner,
+  /// later messages could overtake them.
   [[nodiscard]] bool is_leaving(key_hash hash) const;
   [[nodiscard]] const kept_keys& own_kept() const noexcept { return own_kept_; }
   [[nodiscard]] const slot_set& own_kept_slots() const noexcept { return own_kept_slots_; }

@@ -24,7 +24,7 @@ struct node_options {
   bool leaves_unknown_options{false};
   std::string help{};   ///< text about the program's own options, appended to the output of `--help`
   trace_hooks hooks{};  ///< callbacks for the start and the end of each handler whose message has a trace
-  /// The receptionist's options, such as the limits on subscribers. Values that are set here override the node's
+  /// The receptionist's options, such as the limits on subscribers. Values from their setters override the node's
   /// properties.
   muster::receptionist::options receptionist{};
 };

@@ -145,7 +145,7 @@ void relay::take(const signal& content, contact::stage way, const std::string& a
     contact* const known = add_contact(locked, guest);
     if (known == nullptr || known->way == contact::stage::left) return contact::stage::left;
     known->expires_at = system_.now() + contact_timeout;
-    // Keep the current route if this frame was sent through one of the guest's earlier gateways.
+    // Keep the current route if this frame is a late one from an earlier session of the guest.
     if (content.visit < known->visit) return known->way;
     known->visit = content.visit;
     known->address = address;

@@ -56,7 +56,7 @@ class visits {
   welcomed current_{.line = {}, .gateway = {}, .visit = 1};
   std::size_t next_seed_{0};
   std::size_t call_count_{0};  // the number of calls to seeds since the guest last had a gateway
-  // The reason for each connection failure since the guest last had a gateway, by connection.
+  // For each connection that has failed since the guest last had a gateway, the reason.
   std::map<std::string, std::string> failures_;
   instant since_;  // when the last session with a gateway began or ended
   instant heard_at_{};
