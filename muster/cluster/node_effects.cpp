@@ -37,8 +37,8 @@ std::string_view warning_of(gossip::event_kind kind) {
   using gossip::event_kind;
   switch (kind) {
     case event_kind::forgotten_self:
-      return "a peer no longer accepts this node as a member, so this node rejoins the cluster automatically; if this "
-             "repeats, check the network";
+      return "a peer no longer accepts this node as a member, so this node rejoins automatically unless it is "
+             "leaving; if this repeats, check the network";
     case event_kind::forgotten_came_back:
       return "a member that was removed from the cluster has reappeared, and must rejoin as a new member; if this "
              "repeats, check the network";
@@ -556,8 +556,8 @@ void node_core::end(std::string reason, instant now) {
           .with("why", end_reason_.empty() ? std::string_view{"the program asked it to leave"} : end_reason_));
   if (!end_reason_.empty()) {
     out_.log.back().with("message",
-                         "this node was forced out of its cluster; unless it joins again by itself, fix the cause in "
-                         "the field 'why' and restart it");
+                         "this node was forced out of its cluster; unless it joins again by itself, fix the cause "
+                         "(see the field 'why') and restart the node");
   }
 }
 

@@ -48,8 +48,8 @@ void rejoiner::receive(context& self, bool is_due) {
                  .with("node", options_.name)
                  .with("why", outcome.error().message)
                  .with("message",
-                       "this node could not join its cluster again, and will retry; if this repeats, fix the cause in "
-                       "the field 'why'"));
+                       "this node could not join its cluster again, and will retry; if this repeats, fix the cause "
+                       "(see the field 'why')"));
   self.after(delay_, true);
 }
 

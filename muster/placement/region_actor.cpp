@@ -46,8 +46,8 @@ std::string obstacle_of_node(const cluster::tenant_news& update, std::size_t rea
   }
   if (reachable_count < needed_count) {
     return fmt::format(
-        "this node reaches {} of the {} members that it needs (members_min, or a majority of the seeds); start the "
-        "missing nodes, or check the network",
+        "this node reaches {} of the {} members that it needs (set by members_min and, with "
+        "cluster.keep-majority, by a majority of the seeds); start the missing nodes, or check the network",
         reachable_count, needed_count);
   }
   if (!members.serves) {
@@ -345,7 +345,7 @@ void region_actor::warn_of_destroyed_coroutines(context& self) {
                  .with("count", count)
                  .with("message",
                        "unfinished coroutines were cancelled when their actors had to stop for a handoff, a shutdown "
-                       "or an expired lease; unless they are meant to wait that long, check what they awaited, or "
+                       "or an expired lease; unless long waits are normal for them, check what they awaited, or "
                        "raise placement_options::handover_timeout"));
 }
 
