@@ -98,9 +98,7 @@ std::size_t byte_reader::count(std::size_t item_bytes_min) noexcept {
 }
 
 result<void> byte_reader::finish(std::string_view subject) const {
-  if (failed_) {
-    return fail(errc::corrupt, "{} is truncated or contains an invalid size or value", subject);
-  }
+  if (failed_) return fail(errc::corrupt, "{} is truncated or contains an invalid size or value", subject);
   if (!rest_.empty()) return fail(errc::corrupt, "{} has extra bytes at its end ({})", subject, rest_.size());
   return {};
 }

@@ -100,9 +100,7 @@ void outgoing_link::check_expected_node() {
 }
 
 void outgoing_link::drop_if_unexpected() {
-  if (context_->is_wrong_peer(address_, leads_to_self_, connection_->peer_name())) {
-    return end_connection(ending::lost);
-  }
+  if (context_->is_wrong_peer(address_, leads_to_self_, connection_->peer_name())) return end_connection(ending::lost);
   context_->record_accepted(address_, endpoint_);
 }
 

@@ -50,8 +50,9 @@ std::vector<obstacle> find_obstacles(const disruption& wanted, const record& pro
     return changes.added.contains(one.server) && grid.server(one.server).is_disabled;
   };
   for (auto& cause : grid.outages(wanted, stored_direction(progress))) {
-    if (wanted.what == disruption::kind::restart && std::ranges::all_of(cause.unavailable, is_added_but_disabled))
+    if (wanted.what == disruption::kind::restart && std::ranges::all_of(cause.unavailable, is_added_but_disabled)) {
       continue;
+    }
     out.push_back({std::move(cause), unfit_node});
   }
   return out;
