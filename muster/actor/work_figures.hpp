@@ -90,8 +90,8 @@ struct ask_figures {
   thread_counters<ask_outcome_names.size()> counters_;
 };
 
-/// An actor system's metrics of one type, by kind and name. Entries are never removed, so `names_max` limits their
-/// number. Thread-safe.
+/// Holds one set of metrics (`Figures`) for each thing that an actor system measures, such as a service. The key is its
+/// `work_kind` and name. Entries are never removed, so `names_max` limits their number. Thread-safe.
 template <typename Figures>
 class figure_table {
  public:

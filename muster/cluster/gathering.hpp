@@ -21,7 +21,8 @@ namespace muster::cluster {
 ///
 /// The first seed that answers may have just started too, so the node waits briefly for the other seeds' member lists.
 /// Each member sends a new peer a *greeting* with the version of its registrations, and the node waits until it has
-/// that version. It also waits for the end of its `membership::seed_wait`.
+/// that version. It also waits while it cannot know whether a cluster is already running, as after the restart of a
+/// seed (see `membership::seed_wait`).
 class gathering {
  public:
   gathering(const options& settings, std::string_view own_address, instant now);

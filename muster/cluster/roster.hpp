@@ -12,7 +12,7 @@
 
 namespace muster::cluster {
 
-/// A random number that identifies one write of the roster, and the entry that this write has added.
+/// A random number that identifies one write of the roster. It also identifies the entry that this write has added.
 using roster_stamp = strong<struct roster_stamp_tag, std::uint64_t>;
 
 /// The content of a cluster's record in the arbiter: the nodes that may be running singletons and entities.

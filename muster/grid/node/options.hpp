@@ -27,7 +27,7 @@ struct options {
   bool traces_adapters{false};            ///< log each registration of an adapter
   bool traces_replicas{false};            ///< log each message in which a replica assigns servers to this node
   bool is_drained{false};                 ///< whether the node is drained, as last stored on disk
-  bool is_agent{false};                   ///< the node is part of an agent, which shares its sessions
+  bool is_agent{false};                   ///< the node is part of an agent, which uses the node's links to replicas
   /// Whether this node may run programs. The class `node` only reports this setting to the replicas, and does not
   /// enforce it.
   bool runs_programs{true};

@@ -173,7 +173,8 @@ void icegrid_bridge::note_ping(bool is_muster, const std::string& failure) {
   publish_trouble();
 }
 
-// Pings IceGrid's port for registrations, so that a rejection is reported before it makes a server fail to start.
+// Pings the port at which IceGrid accepts registrations. If IceGrid rejects this replica there, the operator learns of
+// it before a server fails to start.
 void icegrid_bridge::ping_registrations() {
   const auto note = [this](const std::string& failure) {
     strand_.post([=, this] {

@@ -15,8 +15,8 @@
 
 namespace muster::replication {
 
-/// The log of this replica, its `history` (which changes it has stored), and the write to the store that may be in
-/// progress. One such write, a `commit`, is called a *step*.
+/// Keeps track of what this replica has stored. It owns the log of changes, the `history` (the replica's position in
+/// the sequence of changes), and the current *step*. A step is one `commit` to the store.
 ///
 /// `history().last` and the log are never ahead of the store. Some other values, such as `history::acknowledged`
 /// and the known replicas, may be newer here than in the store. The next step stores them. If no step begins before

@@ -50,8 +50,8 @@ class starting final : public role_state {
   /// Whether this former master should wait for its successor instead of exiting. This requires that the slave `other`
   /// knows a later term, whose master may be one of the replicas that did not answer.
   [[nodiscard]] bool may_await_successor(const self_description& other) const;
-  /// Whether a restarting master must wait for the outcome of a slave's concurrent promotion. That slave gives up if it
-  /// has heard from this master, so the grid would have no master if this one gave up too.
+  /// Whether a restarting master must wait for the outcome of a slave's concurrent promotion, instead of yielding to it
+  /// at once. That slave cancels its promotion if it has heard from this master, so yielding could leave no master.
   [[nodiscard]] bool must_await_candidate(const std::vector<self_description>& others) const;
   void store_role_of_master();
   void store_role();
