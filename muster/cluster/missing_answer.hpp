@@ -22,7 +22,8 @@ namespace muster::cluster {
   if (reason == unanswered_reason::beyond_limit) {
     if (!reader.at_end()) return {errc::limit_exceeded, std::string{reader.string()}};
     return {errc::limit_exceeded,
-            "the answer is larger than cluster.frame-bytes-max, or the answering node's send queue is full"};
+            "the answer was dropped, because it is larger than cluster.frame-bytes-max, or the answering node's send "
+            "queue is full"};
   }
   return {errc::unsupported,
           "the answer cannot be sent: its type needs a message_name and serialisable members, or a muster::codec"};

@@ -119,7 +119,7 @@ class RoleTest(NodeTest):
         self.assertFalse(slave.accepts_clients(), "the slave got a copy")
 
     def test_an_agent_does_not_replicate(self):
-        self.assert_slave_refused(self.identity("b", "agent"), "the certificate of 'b' was made for an agent")
+        self.assert_slave_refused(self.identity("b", "agent"), "the certificate of 'b' was made for a client agent")
 
     def test_a_server_replicates_only_under_its_own_name(self):
         self.assert_slave_refused(self.identity("c", "server"), "its certificate was made for 'c'")
@@ -135,7 +135,7 @@ class RoleTest(NodeTest):
 
     def test_neither_a_slave_nor_a_node_obeys_an_agent(self):
         self.assert_master_refused(self.identity("Master", "agent", checks=False),
-                                   "the certificate of 'Master' was made for an agent")
+                                   "the certificate of 'Master' was made for a client agent")
 
     def test_neither_obeys_a_server_under_another_name(self):
         self.assert_master_refused(self.identity("c", "server", checks=False), "its certificate was made for 'c'")

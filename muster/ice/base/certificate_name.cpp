@@ -122,7 +122,7 @@ result<void> check_role(const Ice::ConnectionPtr& connection, peer_kind kind,
     if (std::ranges::count(units, "agent") == 0) {
       return refuse(fmt::format("the certificate of '{}' has no role", name));
     }
-    if (is_replica) return refuse(fmt::format("the certificate of '{}' was made for an agent", name));
+    if (is_replica) return refuse(fmt::format("the certificate of '{}' was made for a client agent", name));
   }
   if (claimed_name && *claimed_name != name) return refuse(fmt::format("its certificate was made for '{}'", name));
   return {};

@@ -107,7 +107,9 @@ void traversal::visit_document(const document& parsed, const scope& context) {
   element_reader root{*this, parsed.root};
   tree_bytes_ += parsed.tree_bytes;
   if (tree_bytes_ > tree_bytes_max) {
-    return root.refuse("the elements of all files need more than {} MiB of memory", tree_bytes_max / mebibyte);
+    return root.refuse(
+        "the descriptor is too large: its elements, with those of included files, need more than {} MiB of memory",
+        tree_bytes_max / mebibyte);
   }
   if (root.name() != "icegrid") {
     return root.refuse("the outermost element is <{}> and must be <icegrid>", excerpt(root.name()));
