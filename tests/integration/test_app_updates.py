@@ -42,6 +42,24 @@ class AppUpdateTest(NodeTest):
         self.write("blue")
         self.assertIn("node 'node1' is down", self.app("sync"))
 
+    def test_remove_does_not_conceal_that_the_node_of_a_removed_server_is_down(self):
+        self.node.kill()
+        self.node.wait_down()
+        self.assertNotIn("unreachable", self.app("sync"))
+        self.assertRegex(muster("app", "remove", "app", "--locator", self.grid.locator),
+                         "node 'node1' is unreachable, so these servers may keep running.*: a\n")
+
+    def test_a_rollback_and_a_restore_do_not_conceal_that_a_removed_server_may_still_run(self):
+        saved = self.grid.scratch / "saved"
+        muster("backup", "save", saved, "--locator", self.grid.locator)
+        self.write(extra='<server id="b" exe="/bin/true"/>')
+        self.node.kill()
+        self.node.wait_down()
+        for removal in (("app", "rollback", "app"), ("backup", "restore", saved)):
+            self.app("sync")
+            self.assertRegex(muster(*removal, "--force", "--allow-down", "--locator", self.grid.locator),
+                             "node 'node1' is unreachable, so these servers may keep running.*: b\n")
+
     def test_restart_restarts_each_server_that_was_started_with_other_properties(self):
         self.write("blue")
         self.assertIn("servers restarted: a\n", self.app("diff", "--restart"))

@@ -331,7 +331,9 @@ class PlacementTest(RunTest):
         self.assertNotRegex(listed, "web-[13]")
         self.assertEqual(self.muster("run", "web", "--keep", "--on", "a,c").splitlines(),
                          ["web changes:", "  ~ copy web-2: on b -> on a", "web: 3 of 3 passing",
-                          "To remove it: muster app remove web"])
+                          "To remove it: muster app remove web",
+                          "muster run: warning: node 'b' is unreachable, so these servers may keep running there until "
+                          "it connects: web-2"])
         self.assertEqual(self.servers("node"), {"web-1": "a", "web-2": "a", "web-3": "c"})
         self.assertLess(pids.items(), self.servers("pid").items(), "the other copies keep running")
         self.assertEqual([ask(port)["environment"]["V"] for port in self.wait_ports(3)], ["1"] * 3)

@@ -16,6 +16,7 @@
 #include "apps/commands/operate/api_client.hpp"
 #include "apps/commands/operate/rollout_follower.hpp"
 #include "apps/commands/operate/terminal.hpp"
+#include "apps/commands/operate/unreachable_servers.hpp"
 #include "apps/commands/operate/views.hpp"
 #include "muster/base/duration_text.hpp"
 #include "muster/grid/catalog/apply.hpp"
@@ -318,9 +319,11 @@ void change_applications(const config::app_command_line& line, report& out) {
   if (out.has_errors()) return;
   warn_of_unseen_nodes(files, grid, out);
   for (planned_change& change : *changes) {
+    const operate::unreachable_servers unreachable{std::bind_front(&registry_access::read_list, &access)};
     if (const auto done = carry_out(line, change, access); !done) return report_refusal(change, done.error(), out);
     report_change(line, change, out);
     if (!line.allows_down_nodes) warn_of_down_nodes(change, **access.connect(), out);
+    for (const auto& warning : unreachable.removal_warnings()) out.warn(warning);
   }
 }
 

@@ -28,6 +28,10 @@ result<catalog::state> registry_access::copy_applications() {
   return connect().and_then(&grid_connection::applications).and_then(transfer::build_catalog);
 }
 
+result<boost::json::value> registry_access::read_list(std::string_view name) {
+  return connect().and_then([&](const grid_connection* grid) { return grid->call_route("GET", {name}); });
+}
+
 descriptor::xml::options registry_access::reader_options() {
   auto options = descriptor::xml::options_from(line_.targets_and_variables);
   options.default_templates = [this]() -> result<IceGrid::ApplicationDescriptor> {

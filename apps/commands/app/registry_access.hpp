@@ -26,6 +26,8 @@ class registry_access {
   /// Returns a catalog with all of the registry's applications, including invalid ones. The catalog has no dynamically
   /// registered objects and adapters.
   [[nodiscard]] result<catalog::state> copy_applications();
+  /// Reads a list below `/api/v1/`, such as "nodes".
+  [[nodiscard]] result<boost::json::value> read_list(std::string_view name);
 
   /// Returns the options for the XML reader, with the targets and variables from the command line. If a file imports
   /// the default templates, the reader gets them from the file given with `--default-templates`, or else from the

@@ -8,6 +8,7 @@
 #include "apps/commands/app/registry_access.hpp"
 #include "apps/commands/operate/rollout_follower.hpp"
 #include "apps/commands/operate/terminal.hpp"
+#include "apps/commands/operate/unreachable_servers.hpp"
 #include "apps/commands/operate/views.hpp"
 #include "muster/grid/front_end/api/json_text.hpp"
 
@@ -107,6 +108,7 @@ void show_rollouts(const config::app_command_line& line, report& out) {
 
 void roll_back(const config::app_command_line& line, report& out) {
   registry_access access{line, ice::admin_client::purpose::for_writing};
+  const operate::unreachable_servers unreachable{std::bind_front(&registry_access::read_list, &access)};
   auto answer = access.connect().and_then([&](const grid_connection* grid) { return request_rollback(line, *grid); });
   if (!answer) return out.add_error(answer.error());
   auto& change = *answer;
@@ -115,6 +117,7 @@ void roll_back(const config::app_command_line& line, report& out) {
   }
   change.as_object()["dry_run"] = line.is_dry_run;
   out.add(change.as_object(), rollback_text(change, line.is_dry_run));
+  for (const auto& warning : unreachable.removal_warnings()) out.warn(warning);
 }
 
 }  // namespace muster::apps::app

@@ -11,6 +11,7 @@
 #include "apps/commands/backup/commands.hpp"
 #include "apps/commands/backup/download.hpp"
 #include "apps/commands/backup/restorer.hpp"
+#include "apps/commands/operate/unreachable_servers.hpp"
 #include "apps/common/print_result.hpp"
 #include "apps/subcommands.hpp"
 #include "muster/grid/catalog/descriptor/difference.hpp"
@@ -202,13 +203,18 @@ result<int> restore(const operate::command_line& line, const operate::api_client
     summary = (consent ? "" : printable(consent.error().message) + "; ") + "nothing has changed";
   } else if (!consent) {
     return fail(errc::conflict, "{}; nothing has changed", consent.error().message);
-  } else if (const auto failures = carry_out(*steps, *current, registry, option_of(line, "allow-down").has_value());
-             !failures.empty()) {
+  } else {
+    const operate::unreachable_servers unreachable{[&](std::string_view list) { return registry.call("GET", {list}); }};
+    const auto failures = carry_out(*steps, *current, registry, option_of(line, "allow-down").has_value());
+    for (const auto& warning : unreachable.removal_warnings()) print_warning(line.program, warning);
     for (const auto& failure : failures) print_error(line.program, printable(failure.message));
-    return fail(errc::conflict, "the restore is incomplete; fix the errors above, and repeat the command");
-  } else if (std::ranges::count(*steps, restore_step::action::skip, &restore_step::verb) != 0) {
-    return fail(errc::invalid_argument,
-                "the skipped applications are invalid in the backup; everything else is restored");
+    if (!failures.empty()) {
+      return fail(errc::conflict, "the restore is incomplete; fix the errors above, and repeat the command");
+    }
+    if (std::ranges::count(*steps, restore_step::action::skip, &restore_step::verb) != 0) {
+      return fail(errc::invalid_argument,
+                  "the skipped applications are invalid in the backup; everything else is restored");
+    }
   }
   const auto failing = failures_of_servers(*saved, line, registry);
   if (!failing) {

@@ -12,6 +12,7 @@
 #include "apps/commands/operate/api_client.hpp"
 #include "apps/commands/operate/rollout_follower.hpp"
 #include "apps/commands/operate/terminal.hpp"
+#include "apps/commands/operate/unreachable_servers.hpp"
 #include "apps/commands/run/kept_options.hpp"
 #include "apps/commands/run/program_change.hpp"
 #include "apps/commands/run/survey.hpp"
@@ -299,7 +300,12 @@ result<void> deploy(const config::deploy_program& command, const program_templat
     print_result(report.writes_json, report.fields, /*text=*/"");
     return {};
   }
+  const operate::unreachable_servers unreachable{
+      [&](std::string_view list) { return start->grid->call("GET", {list}); }};
   const auto deployed = send_descriptor(command, program, *start);
+  if (deployed) {
+    for (const auto& warning : unreachable.removal_warnings()) print_warning("muster run", warning);
+  }
   const bool is_unchanged =
       deployed.value_or(false) && !(start->found.stores_strategies && changes_strategy(command, start->found));
   report.fields.insert({{"passing", 0}, {"asleep", 0}, {"away", 0}, {"changed", !is_unchanged}});

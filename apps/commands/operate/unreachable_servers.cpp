@@ -1,0 +1,44 @@
+#include "apps/commands/operate/unreachable_servers.hpp"
+
+#include <utility>
+
+#include <fmt/ranges.h>
+
+#include "muster/base/control_characters.hpp"
+
+namespace muster::apps::operate {
+
+unreachable_servers::unreachable_servers(list_reader read) : read_{std::move(read)} {
+  const auto nodes = read_("nodes").value_or(json::array{});
+  std::set<std::string> unreachable;
+  for (const auto& node : nodes.as_array()) {
+    const auto state = field(node, "state");
+    if (state == "down" || state == "silent") unreachable.insert(field(node, "name"));
+  }
+  if (unreachable.empty()) return;
+  const auto servers = read_("servers").value_or(json::array{});
+  for (const auto& server : servers.as_array()) {
+    const auto node = field(server, "node");
+    if (unreachable.contains(node)) ids_by_node_[node].insert(field(server, "id"));
+  }
+}
+
+std::vector<std::string> unreachable_servers::removal_warnings() const {
+  if (ids_by_node_.empty()) return {};
+  const auto remaining = read_("servers");
+  if (!remaining) {
+    return {"some nodes are unreachable, so servers removed from them may keep running; see `muster nodes list`"};
+  }
+  auto removed = ids_by_node_;
+  for (const auto& server : remaining->as_array()) removed[field(server, "node")].erase(field(server, "id"));
+  std::vector<std::string> out;
+  for (const auto& [node, ids] : removed) {
+    if (ids.empty()) continue;
+    out.push_back(
+        printable(fmt::format("node '{}' is unreachable, so these servers may keep running there until it connects: {}",
+                              node, fmt::join(ids, ", "))));
+  }
+  return out;
+}
+
+}  // namespace muster::apps::operate

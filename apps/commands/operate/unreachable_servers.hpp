@@ -1,0 +1,32 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "apps/commands/operate/api_client.hpp"
+
+namespace muster::apps::operate {
+
+/// Lets a command warn that a removed server may still be running, because the registry cannot reach its node. Create
+/// the object before the change: afterwards, the registry no longer lists that server.
+class unreachable_servers {
+ public:
+  /// Reads a list below `/api/v1/`, such as "nodes".
+  using list_reader = std::function<result<json::value>(std::string_view name)>;
+
+  /// Records the servers of all unreachable nodes. Records none if the lists cannot be read, as with IceGrid.
+  explicit unreachable_servers(list_reader read);
+
+  /// Returns a warning for each of these nodes from which servers have since been removed or moved away.
+  [[nodiscard]] std::vector<std::string> removal_warnings() const;
+
+ private:
+  list_reader read_;
+  std::map<std::string, std::set<std::string>> ids_by_node_;
+};
+
+}  // namespace muster::apps::operate
