@@ -169,8 +169,8 @@ result<api::response> agent_client::send(const api::request& asked) const {
     if (code != errc::unavailable) return fail(code, "the agent at {} has not answered: {}", url_, reason);
     return fail(code,
                 "no agent answers at {} ({}); start this machine's agent, or `muster agent --dev` for a trial, or give "
-                "--agent or --locator",
-                url_, reason);
+                "--agent or --locator{}",
+                url_, reason, url_.starts_with("https:") ? "; if that port does not serve HTTPS, use http://" : "");
   }
   api::response response{answer->status, std::move(answer->body)};
   if (response.status != 401) return response;

@@ -160,7 +160,8 @@ void process_run::kill() {
       .with("pid", pid)
       .with("message", end ? "the server has exited, but its remaining processes did not, so the node kills them"
                            : "the server did not stop within " + to_duration_text(deactivation_timeout) +
-                                 ", so the node kills it; if it needs more time, raise its deactivation-timeout");
+                                 ", so the node kills it; if it needs more time, raise its deactivation-timeout "
+                                 "(--stop-timeout of `muster run`)");
   effects.send_to_host(signal_process{"SIGKILL"});
 }
 

@@ -52,7 +52,10 @@ result<void> server::may_start() const {
   if (!desired_plan_) {
     return fail(errc::not_found, "the server was removed from node '{}'", shared_.settings.facts.name);
   }
-  if (shared_.drained_at) return fail(errc::unavailable, "node '{}' is drained", shared_.settings.facts.name);
+  if (shared_.drained_at) {
+    return fail(errc::unavailable, "node '{}' is drained, and starts no servers until you run `muster nodes resume`",
+                shared_.settings.facts.name);
+  }
   if (is_disabled_) return fail(errc::unavailable, "the server is disabled");
   if (disabled_until_ == instant_never) {
     return fail(

@@ -189,7 +189,7 @@ result<admin_client> admin_client::log_in(const Ice::CommunicatorPtr& communicat
     const auto registry = accepts_any_replica || session_purpose == purpose::for_promoting
                               ? finder.find_master_or(replica)
                               : finder.find(replica == "Master" ? "" : replica);
-    if (!registry) return fail_as_missing("the locator does not know it");
+    if (!registry) return fail_as_missing("it is down, or the locator does not know it");
     login_guard guard{*communicator};
     guard.note_locator(finder.locator());
     const auto checked = guard.check(registry->ice_invocationTimeout(admin_request_timeout_ms));

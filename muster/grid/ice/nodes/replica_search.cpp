@@ -118,8 +118,9 @@ void replica_search::handle_failure(const std::string& endpoint, const failed_at
     if (locators_.at(endpoint).origin == grid_node::found_by::referral && is_alias(attempt.address)) failure.clear();
     if (std::exchange(known->logged_failure, failure) == failure || failure.empty()) return;
   }
-  log_.write(
-      event{severity::warning, "locator_failed"}.with("endpoint", attempt.address.text()).with("message", failure));
+  log_.write(event{severity::warning, "locator_failed"}
+                 .with("endpoint", attempt.address.text())
+                 .with("message", "the node finds no replica at this address, and keeps trying: " + failure));
 }
 
 replica_search::known_address* replica_search::finish_request(const std::string& endpoint,

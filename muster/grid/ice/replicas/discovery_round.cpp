@@ -37,7 +37,8 @@ replica_transport::discovery_round::~discovery_round() {
   const bool is_outage = needs_others && !has_found_master_;
   if (is_outage && transport_->is_open()) {
     for (const auto& failure : ledger_.failures()) {
-      log_once(event{severity::warning, "replica_unreachable"}, failure.address, failure.cause);
+      log_once(event{severity::warning, "replica_unreachable"}, failure.address,
+               failure.cause + "; check that a replica is running at this address and accepts this one");
     }
   }
   const std::lock_guard lock{transport_->mutex_};
