@@ -32,10 +32,7 @@ std::string cause_of(tell_outcome outcome, const endpoint& to) {
       return fmt::format("the send queue of the node '{}' has reached cluster.in-flight-bytes-max or 200,000 messages",
                          to.kernel().node().name);
     case tell_outcome::too_large:
-      return fmt::format(
-          "its size exceeds cluster.frame-bytes-max of the node '{}', or its message_name or its receiver's path is "
-          "too long",
-          to.kernel().node().name);
+      return fmt::format("it exceeds cluster.frame-bytes-max of the node '{}'", to.kernel().node().name);
     case tell_outcome::unsendable:
       return "its type needs a message_name and serialisable members; a member such as a JSON value needs a "
              "muster::codec";

@@ -52,28 +52,6 @@ result<void> check_for_old_peer(const node_state& state, const peer_link& link,
   return fail(cause);
 }
 
-/// Fails if the receiver's path, the message's name or the whole message is too long to be sent to another node.
-result<void> check_sizes(const actor_address& to, std::string_view name, byte_view content,
-                         std::size_t frame_bytes_max) {
-  if (to.path.size() > path_bytes_max) {
-    return fail(errc::invalid_argument,
-                "a message for the node '{}' cannot be sent: its receiver's path has {} bytes, and the limit is {}",
-                to.node.name, to.path.size(), path_bytes_max);
-  }
-  if (name.size() > message_name_bytes_max) {
-    return fail(errc::invalid_argument,
-                "a message for {} cannot be sent: its message_name has {} bytes, and the limit is {}", to, name.size(),
-                message_name_bytes_max);
-  }
-  const std::size_t size = content.size() + tell_overhead_bytes_max(to.path, name);
-  if (size > frame_bytes_max) {
-    return fail(errc::invalid_argument,
-                "the message '{}' for {} cannot be sent: it needs up to {} bytes, and cluster.frame-bytes-max is {}",
-                name, to, size, frame_bytes_max);
-  }
-  return {};
-}
-
 bytes bytes_of(const outbound_message& message) {
   byte_writer writer;
   writer.reserve(small_message_bytes);
@@ -133,7 +111,13 @@ result<void> route::tell(const actor_address& to, const outbound_message& messag
   const bytes written = encoded ? bytes{} : bytes_of(message);
   const byte_view content = encoded.value_or(written);
   const std::string_view name = message.name();
-  if (auto valid = check_sizes(to, name, content, state_->frame_bytes_max); !valid) return valid;
+  const std::size_t size = content.size() + tell_overhead_bytes_max(to.path, name);
+  if (size > state_->frame_bytes_max || name.size() > message_name_bytes_max || to.path.size() > path_bytes_max) {
+    return fail(
+        errc::invalid_argument,
+        "a message '{}' for {} takes up to {} bytes; between nodes at most {} are allowed (cluster.frame-bytes-max)",
+        name, to, size, state_->frame_bytes_max);
+  }
   using role = links::ordering::role;
   const role kind = message.is_barrier()                                 ? role::barrier
                     : to.path.starts_with(actor_kernel::ask_path_prefix) ? role::answer

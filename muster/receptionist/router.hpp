@@ -127,7 +127,7 @@ class router {
               actor_kernel::callback_answer<OnReply>{derived().kernel(), std::move(on_reply)}, /*asker=*/nullptr);
   }
   template <actor_kernel::one_way_message<T> Message, typename... Rest, deletion_reason Why = actor_kernel::no_reply>
-  void ask(const Message&, const Rest&...) const = delete;  // `ask` requires a message with a `reply` type
+  void ask(const Message&, const Rest&...) const = delete;  // the message has no `reply` type
 
   /// These overloads send the message with the given trace instead of `current_trace()`.
   void tell(const std::optional<trace_context>& trace, T message) const {
