@@ -131,6 +131,13 @@ void rollout_drill::deploy(machine& master, operation kind) {
 void rollout_drill::undo() {
   auto* master = admin_.find_master();
   if (master == nullptr) return;
+  // If the master has rejected this round's update, an undo could roll back the update of an earlier round.
+  const auto state = master->state();
+  bool has_begun = false;
+  for (const auto& entry : state->view.state.rollouts()) {
+    has_begun |= backups_.back().rollouts().get(entry.value.content->id) == nullptr;
+  }
+  if (!has_begun) return;
   run_.say(master->name(), "** undoes the update");
   const auto note_answer = [this, number = round_.number](const registry::admin_result<void>& undone) {
     if (undone && round_.number == number) round_.wanted = round_.previous;

@@ -21,6 +21,8 @@ TEST(simulated_grid, gives_the_same_trace_for_the_same_seed) {
   EXPECT_EQ(run_seed(1, {}).trace_hash, run_seed(1, {}).trace_hash);
 }
 
+TEST(simulated_grid, undid_an_earlier_update_after_a_rejected_one) { EXPECT_EQ(run_seed(725, {}).violation, ""); }
+
 // Each search is a test of its own, because together they take minutes.
 
 TEST(simulated_grid, reports_a_grid_that_hides_terms) {
