@@ -16,6 +16,8 @@ fault_injector::fault_injector(site& grid, ledger& history, const administrator&
         &self::cut_arbiter, &self::break_disk, &self::damage_file, &self::spoil_database, &self::start_copy_on_spare}) {
     if (run_.random.chance(1, 3)) kinds_.push_back(kind);
   }
+  // This injected bug shows only during a long disk failure, which other faults would almost always cut short.
+  if (run_.defect == sabotage::ignores_disks) kinds_ = {&self::break_disk};
   // The `remedies` know only how agents recover from the loss of a database.
   if (!run_.is_plain && !run_.is_ordinary) return;
   for (const auto kind :

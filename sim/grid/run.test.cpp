@@ -46,11 +46,11 @@ TEST(simulated_grid, reports_a_grid_that_forces_copies) {
 }
 
 TEST(simulated_grid, reports_a_grid_that_ignores_disks) {
-  EXPECT_TRUE(is_found(sabotage::ignores_disks, "shows no problem while the disk", /*first=*/1400));
+  EXPECT_TRUE(is_found(sabotage::ignores_disks, "shows no problem while the disk"));
 }
 
 TEST(simulated_grid, reports_a_grid_that_calls_failing_disks_writable) {
-  EXPECT_TRUE(is_found(sabotage::ignores_disks, "says that it is writable", /*first=*/700));
+  EXPECT_TRUE(is_found(sabotage::ignores_disks, "says that it is writable"));
 }
 
 TEST(simulated_grid, reports_a_grid_that_stops_on_failure) {
