@@ -30,7 +30,7 @@ struct rollout_record {
   struct step {
     std::string server{};
     bool was_running{false};
-    std::int32_t stopped_pid{0};  ///< the process that a restart replaces
+    std::int32_t stopped_pid{0};  ///< the process that the step replaces; 0 if there was none
     std::vector<std::string> failures{};
   };
 

@@ -36,6 +36,11 @@ void machine::begin() { request(phase::between_steps, {action::store_progress});
 
 void machine::resume() {
   withdrawn_ = changes_.removed;
+  // A server that had no process before its step may have been disabled then, and was perhaps never tested.
+  for (std::size_t index = 0; index < record_.switched && is_updating(); ++index) {
+    const auto& step = record_.steps[index];
+    if (step.stopped_pid == 0 && !changes_.added.contains(step.server)) untested_.insert(step.server);
+  }
   request(phase::pinging, {.what = action::ping_nodes, .subjects = nodes_of(record_, grid_)});
 }
 
@@ -59,6 +64,7 @@ void machine::handle_refusal(std::uint64_t ticket, const error& cause, const rec
   if (phase_ == phase::interrupting) return abandon(cause_);
   if (stored == nullptr || std::ranges::count(transient_errors, cause.code) != 0) return abandon(cause);
   record_ = *stored;
+  untested_.clear();
   direction_ = stored_direction(record_);
   interrupt(cause);
 }
@@ -102,6 +108,9 @@ bool machine::is_wait_over(instant now) {
     case phase::awaiting_nodes:
       return has_operator_ || has_waited(node_return_time) || std::ranges::none_of(nodes_of(record_, grid_), is_down);
     case phase::awaiting_safety:
+      // The record does not say which servers were tested, so assume that the disabled ones were not.
+      for (std::size_t index = 0; index < record_.switched; ++index)
+        postpone_test_if_disabled(record_.steps[index].server);
       if (has_waited(node_return_time_max) || is_doubtful() || is_safe_to_resume(record_, changes_, grid_)) return true;
       note_wait_reason(predict_obstacle(record_, changes_, grid_));
       return false;
@@ -113,6 +122,10 @@ bool machine::is_wait_over(instant now) {
     case phase::awaiting_turn:
       return has_turned() ||
              (!grid_.is_busy(step_.application) && grid_.node(grid_.server(step_.server).node) != node_state::awaited);
+    case phase::observing:
+      // A drain cuts the stable time short, even if the node is resumed before that time has passed.
+      postpone_test_if_disabled(step_.server);
+      return false;
     case phase::awaiting_disk_report: return has_waited(disk_report_time) || may_leave_out(record_, step_.index, grid_);
     case phase::withdrawing:
     case phase::withdrawing_removed:
@@ -248,6 +261,9 @@ disruption machine::pending_disruption() const {
   // Count an updated server as unavailable during its observation period, because it may still fail and be rolled back.
   const bool is_unproven = phase_ == phase::observing && !record_.is_restart();
   if (is_server_out_of_service() || is_unproven) out.servers.insert(step_.server);
+  for (const auto& id : untested_) {
+    if (!grid_.server(id).is_disabled) out.servers.insert(id);
+  }
   if (!rolls_back_failure(record_)) return out;
   // A rollback after a failure stops all of its remaining servers, even the last instance of a service.
   for (std::size_t index = 0; index < record_.switched; ++index) out.servers.insert(record_.steps[index].server);
@@ -310,11 +326,18 @@ void machine::advance() {
     note_failure(*lost, fmt::format("node '{}' of server '{}' has gone down", grid_.server(id).target_node, id));
     return advance();
   }
-  if (!withdrawn_.empty() && (lost || !goes_forward || find_next_obstacle())) {
+  const auto due_test = find_due_test();
+  if (!withdrawn_.empty() && (lost || due_test || !goes_forward || find_next_obstacle())) {
     return request(phase::between_steps,
                    {.what = action::reinstate, .subjects = std::exchange(withdrawn_, {}), .time = record_.delay});
   }
   if (lost) return resume();
+  if (due_test) {
+    // Reopen the server's step. The open step is always the last of the switched ones.
+    std::swap(record_.steps[*due_test], record_.steps[record_.switched - 1]);
+    open_step(record_.switched - 1, direction::forward);
+    return prove_server();
+  }
   if (record_.is_restart() && !(goes_forward && has_next_step())) return end_restart();
   if (must_wait_for_spare()) {
     // Store the undo before waiting. Otherwise a new master would complete the update after a failover.
@@ -367,7 +390,7 @@ void machine::conclude_check(const result<void>& checked) {
     note_failure(step_.index, cause_.message);
     return is_forward ? advance() : interrupt({errc::conflict, cause_.message});
   }
-  if (has_turned() || grid_.is_busy(step_.application) || find_next_obstacle()) return advance();
+  if (has_turned() || grid_.is_busy(step_.application) || find_due_test() || find_next_obstacle()) return advance();
   if (!must_prove()) return switch_server();
   withdrawn_.push_back(step_.server);
   const auto delay = record_.steps[step_.index].failures.empty() ? record_.delay : duration{};
@@ -382,6 +405,7 @@ void machine::switch_server() {
 }
 
 void machine::prove_server() {
+  untested_.erase(step_.server);
   must_prove() ? request(phase::proving, {.what = action::prove, .subjects = {step_.server}}) : conclude_step({});
 }
 
@@ -389,6 +413,7 @@ void machine::conclude_step(const result<void>& verdict) {
   const auto server = grid_.server(step_.server);
   if (verdict) {
     if (server.is_reported) proven_.emplace(step_.server, server.last_failure_id);
+    postpone_test_if_disabled(step_.server);
     return advance();
   }
   note_failure(step_.index, verdict.error().message);
@@ -402,11 +427,25 @@ void machine::conclude_step(const result<void>& verdict) {
   advance();
 }
 
+void machine::postpone_test_if_disabled(const std::string& id) {
+  if (is_updating() && grid_.server(id).is_disabled) untested_.insert(id);
+}
+
+std::optional<std::size_t> machine::find_due_test() const {
+  for (std::size_t index = 0; index < record_.switched; ++index) {
+    if (!untested_.contains(record_.steps[index].server)) continue;
+    const auto server = grid_.server(record_.steps[index].server);
+    if (server.is_reported && !server.is_disabled && grid_.node(server.node) == node_state::up) return index;
+  }
+  return std::nullopt;
+}
+
 // --- Failures ---
 
 void machine::turn_back(const std::string& reason) {
   if (std::exchange(direction_, direction::back) == direction::back) return;
   record_.failure = reason.empty() ? "a step has failed" : reason;
+  untested_.clear();
 }
 
 void machine::note_failure(std::size_t index, const std::string& message) {
@@ -430,7 +469,8 @@ std::optional<machine::step_failure> machine::find_late_failure() const {
 }
 
 bool machine::has_setback() const {
-  return direction_ == direction::forward && (find_late_failure() || find_lost_spare(record_, changes_, grid_));
+  return direction_ == direction::forward &&
+         (find_late_failure() || find_due_test() || find_lost_spare(record_, changes_, grid_));
 }
 
 // --- Protecting a service's last instance ---

@@ -2,6 +2,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -31,6 +32,7 @@ namespace muster::rollout {
 ///       restarting -> reading_output -> advance           the restart failed
 ///       restarting -> resume                              the node is being reloaded
 ///       advance    -> reading_output -> advance           a server failed after its step
+///       advance    -> proving -> (observing) -> advance   a server that was disabled during its step is enabled again
 ///       advance    -> between_steps -> advance            stores progress, or reinstates withdrawn servers
 ///       advance    -> awaiting_spare -> advance           going on would stop a service's last instance
 ///       advance    -> resume                              a needed node went down after its server's step
@@ -165,6 +167,10 @@ class machine {
   void note_failure(std::size_t index, const std::string& message);
   /// Finds a server that was healthy after this rollout replaced it, but has since crashed or is failing its check.
   [[nodiscard]] std::optional<step_failure> find_late_failure() const;
+  /// Marks an updated server as untested if it is disabled or its node is drained, because it cannot run then.
+  void postpone_test_if_disabled(const std::string& id);
+  /// Finds the step of a server whose test was postponed, and that can run now.
+  [[nodiscard]] std::optional<std::size_t> find_due_test() const;
   [[nodiscard]] bool has_next_step() const noexcept;
   [[nodiscard]] std::size_t next_step() const noexcept;
   /// The service outage, if any, that blocks the next step. If no step is left, checks the final commit instead.
@@ -172,13 +178,15 @@ class machine {
   /// The first of the remaining steps that no service outage blocks; see `find_step_obstacle`.
   [[nodiscard]] std::optional<std::size_t> find_possible_step() const;
   [[nodiscard]] bool must_wait_for_spare() const;
-  /// Whether an already replaced server has failed, or a node that must keep a service available has gone down.
+  /// Whether an already replaced server has failed or needs its postponed test, or a node that must keep a service
+  /// available has gone down.
   [[nodiscard]] bool has_setback() const;
   /// Whether the servers taken out of load balancing may stop: no rollback has begun meanwhile, no needed server or
   /// node has failed, and no service outage blocks the next step or the commit.
   [[nodiscard]] bool may_stop_withdrawn() const;
   /// Whether a rollback has begun while a forward step was in progress.
   [[nodiscard]] bool has_turned() const noexcept { return step_.way != direction_; }
+  [[nodiscard]] bool is_updating() const { return direction_ == direction::forward && !record_.is_restart(); }
   [[nodiscard]] bool must_prove() const { return record_.is_restart() || grid_.should_run(record_.steps[step_.index]); }
   [[nodiscard]] bool is_doubtful() const { return !has_operator_ && grid_.may_lack_steps(record_); }
 
@@ -204,6 +212,7 @@ class machine {
   direction last_stored_direction_{direction_};
   std::vector<std::string> withdrawn_;         ///< servers that may be out of load balancing, and have not been stopped
   std::map<std::string, std::string> proven_;  ///< each server's `last_failure_id` when its step succeeded
+  std::set<std::string> untested_;             ///< updated servers whose test is postponed until they are enabled
   error cause_{};  ///< the error to report after the phase `awaiting_disk_report` or `interrupting`
   std::string failure_on_way_back_;
   std::string wait_reason_;

@@ -19,6 +19,55 @@ struct the_last_instance : ::testing::Test {
   scripted_grid grid{{"a", "b"}, {"a", "b"}};
 };
 
+TEST_F(the_last_instance, was_stopped_before_the_server_on_a_resumed_node_had_been_tested) {
+  grid.begin({.stable_time = std::chrono::seconds{5}});
+  grid.run("prove a");
+  grid.nodes["a"] = node_state::drained;
+  EXPECT_EQ(grid.run(), "prove a, observe a");
+  grid.nodes.clear();
+  EXPECT_EQ(grid.master->pending_disruption().servers, std::set<std::string>{"a"});
+  EXPECT_EQ(grid.run("withdraw b"), "prove a, observe a, check b");
+  grid.run();
+  EXPECT_EQ(grid.summary(), "complete a2 b2");
+}
+
+TEST_F(the_last_instance, was_stopped_although_a_short_drain_had_interrupted_the_stable_time) {
+  grid.begin({.stable_time = std::chrono::seconds{5}});
+  grid.run("observe a");
+  grid.nodes["a"] = node_state::drained;
+  EXPECT_EQ(grid.peek(), "observe a");
+  grid.nodes.clear();
+  EXPECT_EQ(grid.run("check b"), "observe a, prove a, observe a");
+}
+
+TEST(a_server_on_a_resumed_node, is_tested_even_if_the_new_master_never_saw_the_drain) {
+  scripted_grid grid{{"a", "b", "c"}, {"a", "b", "c"}};
+  grid.begin();
+  grid.run("check c");
+  grid.stored.value().steps.at(0).stopped_pid = 0;  // as if `a` had been drained before its step
+  grid.replace_master();
+  EXPECT_THAT(grid.run("check c"), HasSubstr("prove a"));
+}
+
+TEST(a_server_on_a_resumed_node, is_tested_by_a_new_master_before_the_last_instance_stops) {
+  scripted_grid grid{{"a", "b", "c"}, {"a", "b", "c"}};
+  grid.begin({.stable_time = std::chrono::seconds{5}});
+  for (const std::string id : {"a", "b"}) {
+    grid.run("prove " + id);
+    grid.nodes[id] = node_state::drained;
+  }
+  grid.run();
+  grid.replace_master();
+  grid.run();
+  grid.nodes.clear();
+  grid.run("observe a");
+  ASSERT_EQ(grid.peek(), "observe a");
+  grid.answer(fail(errc::conflict, "a crashes"));
+  grid.run();
+  EXPECT_EQ(grid.summary(), "failed a1 b1 c1");
+  EXPECT_EQ(grid.servers["c"].starts, 0);
+}
+
 TEST_F(the_last_instance, is_updated_beside_a_drained_node_only_with_consent) {
   grid.nodes["b"] = node_state::drained;
   EXPECT_THAT(grid.predict(), HasSubstr("--allow-down"));
