@@ -118,6 +118,7 @@ void administrator::promote(machine& successor, bool force, const std::function<
   if (!is_handover) how = force ? mandate::force : mandate::promotion;
   if (is_handover && !reigns(*master, grid_)) how = mandate::restart;
   ledger_.last_version_at_promotion = ledger_.last_version;
+  for (auto& [id, known] : ledger_.programs) known.was_delivered_at_promotion = known.is_delivered;
   busy_until = run_.now() + seconds{30};
   auto& asked = is_handover ? *master : successor;
   asked.replica()->administration().promote_replica(

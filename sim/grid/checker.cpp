@@ -139,7 +139,9 @@ std::string checker::find_witness(const machine& master, const std::string& id) 
     // "The promotion is rejected if a replica or a node that answers knows of such changes". A node that
     // refuses this replica does not answer it.
     if (!is_in_contact(*one, master) || master.state()->nodes.complaints.get(one->name()) != nullptr) continue;
-    if (one->index() == known.machine && known.is_delivered) return "node " + one->name();
+    // "If a hanging disk delays the promotion, a node that learns of a change only during that delay cannot block it."
+    const bool is_too_late = !known.was_delivered_at_promotion && has_sound_disk_for_.at(master.index()) == duration{};
+    if (one->index() == known.machine && known.is_delivered && !is_too_late) return "node " + one->name();
     const auto& stored = one->disk.database;
     if (known.wanted != 0 && stored.provenance == provenance::grid && version_in(stored.programs, id) == known.wanted) {
       return "replica " + one->name();

@@ -27,6 +27,15 @@ bool is_of_other_master(const replication::history& other, const replication::hi
                                   (term != master.terms.current() && term.number >= master.terms.current().number));
 }
 
+/// Whether a forced promotion has claimed the arbiter's record with a disk id that its replica could not store.
+bool has_unstored_forced_claim(const site& grid, const replication::term& latest) {
+  const auto record = grid.arbiter.record();
+  return record && record->term.origin() == replication::term_origin::decision && record->term.number > latest.number &&
+         std::ranges::none_of(grid.servers(), [&](const machine* server) {
+           return meta_of(server->disk.database).disk == record->holder.disk;
+         });
+}
+
 }  // namespace
 
 const machine* find_latest_master(const site& grid) {
@@ -44,6 +53,7 @@ std::string_view find_conflict(const site& grid, const ledger& history, const ma
   const auto latest = history_of_replica(master);
   const auto term = latest.terms.current();
   if (term.is_begun_by_copy()) return "the master runs on a copy";
+  if (has_unstored_forced_claim(grid, term)) return "a failed forced promotion has taken the master's role";
   for (const auto& served : history.served_terms) {
     if (served != term && served.number >= term.number) return "a later or independent master has left no data";
   }

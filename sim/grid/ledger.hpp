@@ -32,6 +32,7 @@ struct ledger {
     bool is_given_up{false};   ///< the node may hear of that even after a master has acknowledged `wanted` again
     bool has_run{false};       ///< in any version, since the machine has last lost files
     bool is_delivered{false};  ///< the machine has had the time to store that it runs `wanted`, or runs nothing
+    bool was_delivered_at_promotion{false};
 
     void give_up() noexcept {
       is_given_up = true;
