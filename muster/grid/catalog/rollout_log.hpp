@@ -30,8 +30,20 @@ struct rollout_record {
   struct step {
     std::string server{};
     bool was_running{false};
-    std::int32_t stopped_pid{0};  ///< the process that the step replaces; 0 if there was none
+    /// The process that the step replaces, or 0 if there was none. Only a restart needs this number. An update that
+    /// postpones the server's test stores the state of that test here, because earlier releases could not read a record
+    /// with another member.
+    std::int32_t stopped_pid{0};
     std::vector<std::string> failures{};
+
+    static constexpr std::int32_t test_postponed = -1;
+    static constexpr std::int32_t test_begun = -2;
+
+    [[nodiscard]] bool is_test_postponed() const noexcept { return stopped_pid == test_postponed; }
+    void postpone_test() noexcept { stopped_pid = test_postponed; }
+    void begin_test() noexcept {
+      if (is_test_postponed()) stopped_pid = test_begun;
+    }
   };
 
   std::string id{};

@@ -36,10 +36,11 @@ void machine::begin() { request(phase::between_steps, {action::store_progress});
 
 void machine::resume() {
   withdrawn_ = changes_.removed;
-  // A server that had no process before its step may have been disabled then, and was perhaps never tested.
+  // A master before 0.8.0 does not record postponed tests. So assume that a server was disabled and not tested if it
+  // had no process before its step, unless the update has added it.
   for (std::size_t index = 0; index < record_.switched && is_updating(); ++index) {
-    const auto& step = record_.steps[index];
-    if (step.stopped_pid == 0 && !changes_.added.contains(step.server)) untested_.insert(step.server);
+    auto& step = record_.steps[index];
+    if (step.stopped_pid == 0 && !changes_.added.contains(step.server)) step.postpone_test();
   }
   request(phase::pinging, {.what = action::ping_nodes, .subjects = nodes_of(record_, grid_)});
 }
@@ -64,7 +65,6 @@ void machine::handle_refusal(std::uint64_t ticket, const error& cause, const rec
   if (phase_ == phase::interrupting) return abandon(cause_);
   if (stored == nullptr || std::ranges::count(transient_errors, cause.code) != 0) return abandon(cause);
   record_ = *stored;
-  untested_.clear();
   direction_ = stored_direction(record_);
   interrupt(cause);
 }
@@ -108,9 +108,8 @@ bool machine::is_wait_over(instant now) {
     case phase::awaiting_nodes:
       return has_operator_ || has_waited(node_return_time) || std::ranges::none_of(nodes_of(record_, grid_), is_down);
     case phase::awaiting_safety:
-      // The record does not say which servers were tested, so assume that the disabled ones were not.
-      for (std::size_t index = 0; index < record_.switched; ++index)
-        postpone_test_if_disabled(record_.steps[index].server);
+      // The record may lack a postponed test (see `resume`), so assume that the disabled servers were not tested.
+      for (std::size_t index = 0; index < record_.switched; ++index) postpone_test_if_disabled(index);
       if (has_waited(node_return_time_max) || is_doubtful() || is_safe_to_resume(record_, changes_, grid_)) return true;
       note_wait_reason(predict_obstacle(record_, changes_, grid_));
       return false;
@@ -124,7 +123,7 @@ bool machine::is_wait_over(instant now) {
              (!grid_.is_busy(step_.application) && grid_.node(grid_.server(step_.server).node) != node_state::awaited);
     case phase::observing:
       // A drain cuts the stable time short, even if the node is resumed before that time has passed.
-      postpone_test_if_disabled(step_.server);
+      postpone_test_if_disabled(step_.index);
       return false;
     case phase::awaiting_disk_report: return has_waited(disk_report_time) || may_leave_out(record_, step_.index, grid_);
     case phase::withdrawing:
@@ -261,8 +260,9 @@ disruption machine::pending_disruption() const {
   // Count an updated server as unavailable during its observation period, because it may still fail and be rolled back.
   const bool is_unproven = phase_ == phase::observing && !record_.is_restart();
   if (is_server_out_of_service() || is_unproven) out.servers.insert(step_.server);
-  for (const auto& id : untested_) {
-    if (!grid_.server(id).is_disabled) out.servers.insert(id);
+  for (std::size_t index = 0; index < record_.switched && is_updating(); ++index) {
+    const auto& step = record_.steps[index];
+    if (step.is_test_postponed() && !grid_.server(step.server).is_disabled) out.servers.insert(step.server);
   }
   if (!rolls_back_failure(record_)) return out;
   // A rollback after a failure stops all of its remaining servers, even the last instance of a service.
@@ -405,7 +405,7 @@ void machine::switch_server() {
 }
 
 void machine::prove_server() {
-  untested_.erase(step_.server);
+  record_.steps[step_.index].begin_test();
   must_prove() ? request(phase::proving, {.what = action::prove, .subjects = {step_.server}}) : conclude_step({});
 }
 
@@ -413,7 +413,7 @@ void machine::conclude_step(const result<void>& verdict) {
   const auto server = grid_.server(step_.server);
   if (verdict) {
     if (server.is_reported) proven_.emplace(step_.server, server.last_failure_id);
-    postpone_test_if_disabled(step_.server);
+    postpone_test_if_disabled(step_.index);
     return advance();
   }
   note_failure(step_.index, verdict.error().message);
@@ -427,13 +427,14 @@ void machine::conclude_step(const result<void>& verdict) {
   advance();
 }
 
-void machine::postpone_test_if_disabled(const std::string& id) {
-  if (is_updating() && grid_.server(id).is_disabled) untested_.insert(id);
+void machine::postpone_test_if_disabled(std::size_t index) {
+  auto& step = record_.steps.at(index);
+  if (is_updating() && grid_.server(step.server).is_disabled) step.postpone_test();
 }
 
 std::optional<std::size_t> machine::find_due_test() const {
-  for (std::size_t index = 0; index < record_.switched; ++index) {
-    if (!untested_.contains(record_.steps[index].server)) continue;
+  for (std::size_t index = 0; index < record_.switched && is_updating(); ++index) {
+    if (!record_.steps[index].is_test_postponed()) continue;
     const auto server = grid_.server(record_.steps[index].server);
     if (server.is_reported && !server.is_disabled && grid_.node(server.node) == node_state::up) return index;
   }
@@ -445,7 +446,6 @@ std::optional<std::size_t> machine::find_due_test() const {
 void machine::turn_back(const std::string& reason) {
   if (std::exchange(direction_, direction::back) == direction::back) return;
   record_.failure = reason.empty() ? "a step has failed" : reason;
-  untested_.clear();
 }
 
 void machine::note_failure(std::size_t index, const std::string& message) {

@@ -2,7 +2,6 @@
 
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -22,6 +21,7 @@ namespace muster::rollout {
 ///         no step is open:             advance
 ///         an update's step is open:    (proving), and on as in a step
 ///         a restart's step is open:    awaiting_turn_to_repeat -> (restarting) -> proving, and on as in a step
+///                                      awaiting_turn_to_repeat -> advance, if the restart would cause an outage
 ///
 ///     A step, which returns to `advance` early if it fails, is skipped or blocked, or the rollout turns back
 ///       advance -> awaiting_turn -> checking -> (withdrawing) -> switching
@@ -167,8 +167,9 @@ class machine {
   void note_failure(std::size_t index, const std::string& message);
   /// Finds a server that was healthy after this rollout replaced it, but has since crashed or is failing its check.
   [[nodiscard]] std::optional<step_failure> find_late_failure() const;
-  /// Marks an updated server as untested if it is disabled or its node is drained, because it cannot run then.
-  void postpone_test_if_disabled(const std::string& id);
+  /// Postpones the test of a step's updated server if it is disabled or its node is drained, because it cannot run
+  /// then. The record notes this, so a new master knows it too.
+  void postpone_test_if_disabled(std::size_t index);
   /// Finds the step of a server whose test was postponed, and that can run now.
   [[nodiscard]] std::optional<std::size_t> find_due_test() const;
   [[nodiscard]] bool has_next_step() const noexcept;
@@ -212,7 +213,6 @@ class machine {
   direction last_stored_direction_{direction_};
   std::vector<std::string> withdrawn_;         ///< servers that may be out of load balancing, and have not been stopped
   std::map<std::string, std::string> proven_;  ///< each server's `last_failure_id` when its step succeeded
-  std::set<std::string> untested_;             ///< updated servers whose test is postponed until they are enabled
   error cause_{};  ///< the error to report after the phase `awaiting_disk_report` or `interrupting`
   std::string failure_on_way_back_;
   std::string wait_reason_;

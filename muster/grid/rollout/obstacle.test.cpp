@@ -49,6 +49,23 @@ TEST(a_server_on_a_resumed_node, is_tested_even_if_the_new_master_never_saw_the_
   EXPECT_THAT(grid.run("check c"), HasSubstr("prove a"));
 }
 
+TEST(a_server_on_a_resumed_node, stayed_untested_if_the_master_changed_after_the_resume) {
+  for (const std::string first : {"a", "x"}) {  // the update changes `a`, or adds `x`
+    scripted_grid grid{{"a", "b", "c"}, {first, "b", "c"}};
+    grid.begin();
+    grid.run("prove " + first);
+    grid.nodes[first] = node_state::drained;
+    grid.run("prove b");
+    grid.nodes.clear();
+    grid.replace_master();
+    EXPECT_THAT(grid.run("withdraw c"), HasSubstr("prove " + first));
+    grid.run("prove c");
+    grid.replace_master();
+    EXPECT_THAT(grid.run(), ::testing::Not(HasSubstr("prove " + first)));
+    EXPECT_THAT(grid.summary(), HasSubstr("complete"));
+  }
+}
+
 TEST(a_server_on_a_resumed_node, is_tested_by_a_new_master_before_the_last_instance_stops) {
   scripted_grid grid{{"a", "b", "c"}, {"a", "b", "c"}};
   grid.begin({.stable_time = std::chrono::seconds{5}});
