@@ -108,10 +108,16 @@ std::string origin_table::rejection_reason(const origin_record& origin, std::str
   if (entry.type.size() > options_.type_bytes_max) {
     return too_long_reason("message type", entry.type.size(), options_.type_bytes_max);
   }
-  // Registrations that are about to be removed do not count towards the limits.
-  const std::size_t origin_count = origin.stored.count - (origin.installing ? origin.installing->stale_count : 0);
+  // Registrations that are about to be removed do not count towards the limits, but moving ones do.
+  std::size_t origin_count = origin.stored.count - (origin.installing ? origin.installing->stale_count : 0);
   std::size_t total_count = registrations_.size() - (origin.stored.count - origin_count);
-  for (const origin_record* const leaving : retired_) total_count -= leaving->stored.count;
+  for (const origin_record* const retired : retired_) {
+    if (!retired->is_moving) {
+      total_count -= retired->stored.count;
+    } else if (retired->id.node == origin.id.node) {
+      origin_count += retired->stored.count;
+    }
+  }
   if (origin_count >= options_.registrations_per_origin_max) {
     return fmt::format("{} has more than {} registrations (registrations_per_origin_max)", origin.id,
                        options_.registrations_per_origin_max);
@@ -141,12 +147,16 @@ bool origin_table::try_add(origin_record& origin, const registration& registrati
     ++left_out_total_;
     return false;
   }
+  add(origin, registration, hash);
+  return true;
+}
+
+void origin_table::add(origin_record& origin, const registration& registration, std::uint64_t hash) {
   const registration_table::slot& slot =
       registrations_.at(registrations_.add(origin.number, origin.stored, registration, hash));
   origin.checksum += hash;
   // Use the slot's strings, not those of `registration`, so that the reported change shares memory with the table.
   changes_.record({slot.key, origin.id, slot.entry, /*vanished=*/false}, hash);
-  return true;
 }
 
 void origin_table::remove_slot(origin_record& origin, registration_table::slot_number index, std::uint64_t hash) {
@@ -172,8 +182,7 @@ const summary& origin_table::apply_local(origin_record& own, operation operation
                 registrations_.find(own.number, operation.registration.key.view(), operation.registration.entry, hash),
                 hash);
   } else {
-    const bool is_added = try_add(own, operation.registration, hash);
-    MUSTER_INVARIANT(is_added, "a local operation has passed the bounds check");
+    add(own, operation.registration, hash);
   }
   set_current(own, {version{own.current.version.value() + 1}, own.stored.count, own.checksum});
   own.last_logged = log_.append(std::move(operation), own.current, own.last_logged);

@@ -39,6 +39,8 @@ struct origin_record {
   /// Whether fetching the registrations again could complete an incomplete copy. False if a key, path or type was too
   /// long to store.
   bool is_repairable{false};
+  /// Whether this is a retired record of this node, whose registrations are moving to its new incarnation.
+  bool is_moving{false};
 
   /// The progress of replacing the stored registrations with a received snapshot. `complete` is false meanwhile.
   struct installation {
@@ -93,8 +95,8 @@ class origin_table {
   /// Applies another node's additions and removals, which must directly follow the stored version. `after` is the
   /// version, count and checksum that the node reported for the result.
   [[nodiscard]] outcome apply(origin_record& origin, std::span<const operation> operations, const summary& after);
-  /// Adds or removes one of this node's own registrations. Before an addition, the caller must check that
-  /// `rejection_reason` is empty. Returns the new version, count and checksum.
+  /// Adds or removes one of this node's own registrations. It checks no limit, so the caller must check
+  /// `rejection_reason` for a new registration. Returns the new version, count and checksum.
   const summary& apply_local(origin_record& own, operation operation);
   /// Begins to replace the origin's registrations with a snapshot. Nothing else may change these registrations until
   /// `continue_install` has returned an outcome.
@@ -133,6 +135,7 @@ class origin_table {
   [[nodiscard]] std::vector<hash_entry>::const_iterator position_of(node_hash name_hash, const node_id& node) const;
   /// Stores a registration. Returns false, without storing it, if it exceeds a limit.
   bool try_add(origin_record& origin, const registration& registration, std::uint64_t hash);
+  void add(origin_record& origin, const registration& registration, std::uint64_t hash);
   void remove_slot(origin_record& origin, registration_table::slot_number index, std::uint64_t hash);
   void remove_first(origin_record& origin);
   void set_current(origin_record& origin, const summary& new_summary);

@@ -80,6 +80,7 @@ result<void> replicator::state::reincarnate(incarnation next) {
                 next, above);
   }
   finish_drop({self_.node, former_incarnation_});
+  table_.find(self_.node)->is_moving = true;
   table_.retire(self_.node);
   snapshot_sender_.drop(self_.node);
   former_incarnation_ = std::exchange(self_.incarnation, next);

@@ -24,14 +24,8 @@ void replicator::state::drop_some(origin_record& retired, std::size_t count_max)
   if (!is_self(retired.id.node)) return (void)table_.drop_retired(retired, count_max);
   std::vector<registration> moving;
   table_.drop_retired(retired, count_max, &moving);
-  origin_record& own = *table_.find(self_.node);
-  for (registration& moved : moving) {
-    // Add the registration under the new incarnation. It is dropped if registrations that were added since the move
-    // began have used up a limit in `options`.
-    if (table_.rejection_reason(own, moved.key.view(), moved.entry).empty()) {
-      apply_own({std::move(moved), /*removes=*/false});
-    }
-  }
+  // These registrations have counted towards the limits all along, so none of them is rejected now.
+  for (registration& moved : moving) apply_own({std::move(moved), /*removes=*/false});
 }
 
 void replicator::state::finish_drop(const origin_id& origin) {
