@@ -10,6 +10,10 @@
 namespace muster::net {
 namespace {
 
+/// Failures to accept that are less than this far apart belong to one outage, which is logged once. A success does not
+/// end the outage, because a process at its limit accepts one connection for each file descriptor that becomes free.
+constexpr duration outage_gap = std::chrono::minutes{1};
+
 /// In an idle cluster, heartbeats take most of a node's CPU time. So a node with many connections sends fewer. That is
 /// acceptable because a large cluster waits longer for a silent member anyway.
 int heartbeats_per_silence_timeout(std::size_t connection_count) {
@@ -78,10 +82,7 @@ void listener::accept(int socket) {
   if (sockets_.empty()) return;
   auto accepted = accept_from(socket);
   if (!accepted) {
-    context_->log_failure("node_not_reached", address_,
-                          "this node cannot accept connections: " + accepted.error().message,
-                          "this node failed to accept an incoming connection, and keeps trying; if other nodes cannot "
-                          "reach it, check its limit of open files (ulimit -n) and its memory");
+    handle_failure(accepted.error());
     return context_->loop.after(accept_pause, again);
   }
   context_->loop.when_ready(socket, readiness::readable, again);
@@ -92,6 +93,17 @@ void listener::accept(int socket) {
                    [self](result<std::unique_ptr<connection>> opened) {
                      if (opened) self->handle_opened(*std::move(opened));
                    });
+}
+
+void listener::handle_failure(const error& cause) {
+  const auto now = context_->now();
+  if (now < std::exchange(outage_end_, now + outage_gap)) return;
+  context_->log.write(event{severity::warning, "node_not_reached"}
+                          .with("address", address_)
+                          .with("why", "this node cannot accept connections: " + cause.message)
+                          .with("message",
+                                "this node failed to accept an incoming connection, and keeps trying; if other nodes "
+                                "cannot reach it, check its limit of open files (ulimit -n) and its memory"));
 }
 
 void listener::handle_opened(std::unique_ptr<connection> open) {

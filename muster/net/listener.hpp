@@ -28,6 +28,7 @@ class listener : public std::enable_shared_from_this<listener> {
   /// Listens on one port at each of the `hosts` that this machine has, and returns that port.
   [[nodiscard]] result<int> bind_hosts(const std::vector<std::string>& hosts, int port);
   void accept(int socket);
+  void handle_failure(const error& cause);
   void handle_opened(std::unique_ptr<connection> open);
   void send_heartbeats();
 
@@ -36,6 +37,7 @@ class listener : public std::enable_shared_from_this<listener> {
   std::mutex mutex_;                          // taken before a link's mutex
   std::vector<os::file_descriptor> sockets_;  // empty after `close`
   std::vector<std::weak_ptr<incoming_link>> links_;
+  instant outage_end_{instant::min()};  // a failure to accept before this time is not logged
 };
 
 }  // namespace muster::net

@@ -1,5 +1,7 @@
 #include "muster/net/socket_transport.hpp"
 
+#include <sys/resource.h>
+
 #include <future>
 
 #include "muster/net/framing.hpp"
@@ -48,6 +50,42 @@ TEST(socket_transport, drops_a_connection_that_speaks_another_protocol) {
   ASSERT_TRUE(tests::eventually([&] { return ::send(stranger.get(), request.data(), request.size(), 0) > 0; }));
   char answer = 0;
   EXPECT_TRUE(tests::eventually([&] { return ::recv(stranger.get(), &answer, 1, 0) == 0; }));
+}
+
+TEST(socket_transport, logged_only_the_first_time_that_it_ran_out_of_file_descriptors) {
+  std::atomic<int> hours_skipped{0};
+  std::atomic<int> clock_readings{0};  // each failure to accept reads the clock
+  const testing::test_node a{{.now = [&] {
+    ++clock_readings;
+    return testing::steady_now() + std::chrono::hours{hours_skipped.load()};
+  }}};
+  const auto count_warnings = [&] {
+    return std::ranges::count_if(a.log.lines(), [](const std::string& line) {
+      return line.find("cannot accept connections") != std::string::npos;
+    });
+  };
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_port = htons(static_cast<std::uint16_t>(std::stoi(a.port())));
+  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  rlimit usual{};
+  ASSERT_EQ(::getrlimit(RLIMIT_NOFILE, &usual), 0);
+  const rlimit exhausted{.rlim_cur = 3, .rlim_max = usual.rlim_max};
+
+  for (int outage = 1; outage <= 2; ++outage) {
+    const os::file_descriptor client{::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+    ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &exhausted), 0);
+    EXPECT_EQ(::connect(client.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address), 0);
+    const int after_retries = clock_readings + 3;
+    EXPECT_TRUE(tests::eventually([&] { return count_warnings() >= outage && clock_readings >= after_retries; }));
+    ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &usual), 0);
+
+    const testing::test_node b;
+    b.send(a.address, "x");
+    ASSERT_TRUE(a.receiver->wait_for_frames(static_cast<std::size_t>(outage)));
+    EXPECT_EQ(count_warnings(), outage);
+    ++hours_skipped;
+  }
 }
 
 TEST(socket_transport, does_not_buffer_replies_without_limit_for_a_client_that_pings_and_never_reads) {
