@@ -117,8 +117,8 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   /// `remote_target::handle_ref_received`.
   std::atomic<std::size_t> owed_answers{0};
 
-  /// Starts the shutdown and returns immediately. `timeout` limits only the wait for accepted work (`settle`), and
-  /// defaults to `options::shutdown_timeout`.
+  /// Starts the shutdown and returns immediately. `timeout` (default: `options::shutdown_timeout`) limits the waits
+  /// for accepted work, stalled coroutines and unsent messages, but not the shutdown as a whole; see `stop_schedule`.
   void begin_shutdown(std::optional<duration> timeout = {});
   /// Sets a function that the first `begin_shutdown` calls. Set it before any other thread uses the system.
   void on_shutdown(std::function<void()> callback) { on_shutdown_ = std::move(callback); }

@@ -53,7 +53,7 @@ class sender {
   /// Reports that the transport could not send the packet that `poll_packet` has just returned. A later `poll_packet`
   /// returns that packet again.
   void handle_not_sent(const packet& refused) noexcept;
-  /// Makes the next tick probe the receiver, because packets may have been lost.
+  /// Packets may have been lost, so the next tick probes the receiver, unless the sender is idle or is already probing.
   void handle_connection_lost() noexcept;
   /// Checks the timeouts. Call it often while the sender is not idle. Returns true if the sender has timed out and
   /// given up on its unacknowledged messages.

@@ -201,8 +201,8 @@ class majority_lease {
   bool is_self_established_{false};  // this participant has seen a stable period of `majority_delay_`
   instant stable_since_;             // since this time, all members have voted for this process
   bool serves_{true};
-  // The size of the cluster before this process rejoined, or 0 once it has found that cluster again. Until then, the
-  // process has no majority, and votes for no other member.
+  // While this process is trying to rejoin, the size that its cluster had; otherwise 0. Until it has found that cluster
+  // again, the process has no majority, and votes for no other member.
   std::size_t former_size_;
   vote_ledger votes_;
   instant next_deadline_{instant::min()};

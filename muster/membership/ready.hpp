@@ -86,9 +86,9 @@ struct ready {
   /// only on a change; a participant starts out serving.
   std::optional<bool> serves;
   /// Unreachable members whose work may now be taken over. With keep_majority they have certainly stopped serving.
-  /// Without it, each member is listed as soon as it is unreachable, although it may still serve. An entry is valid
-  /// until the member is reachable again. But when `serves` changes, the caller must discard all earlier entries before
-  /// it reads this list. Those whose work may still be taken over will be listed again.
+  /// Without it, each member is listed as soon as it is unreachable, although it may still serve. The caller keeps
+  /// each entry until that member is reachable again. If the field `serves` above is set, the caller first discards all
+  /// entries that it has kept. The members whose work may still be taken over will be listed again.
   std::vector<member_ptr> silenced;
   /// This process has left the cluster gracefully.
   bool left{false};

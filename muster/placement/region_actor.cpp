@@ -401,7 +401,7 @@ void region_actor::warn_of_obstacle(context& self) {
 
 bool region_actor::has_handed_over(instant now) const {
   // Do not leave while this node knows no other host and is still learning about the other members. It may turn out to
-  // be the only host, and its unfinished work may need the actors.
+  // be the only host, and then no other node could run the singleton or entities that its actors still need.
   if (has_factory_ && is_gathering() && members_->phase == cluster::phase::joined && !core_.has_other_hosts()) {
     return false;
   }

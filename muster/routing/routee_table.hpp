@@ -44,7 +44,7 @@ class routee_table {
   /// Returns the routees, sorted by node. The addresses for this node and for members that have not answered yet have
   /// `any_incarnation`.
   [[nodiscard]] std::vector<actor_address> routees() const;
-  /// True if every reachable member has answered whether it has an actor at the path.
+  /// True if this node has finished learning about the members, and each reachable one has answered for the path.
   [[nodiscard]] bool is_settled() const;
   [[nodiscard]] const std::string& path() const noexcept { return path_; }
 

@@ -174,7 +174,7 @@ void read_settings(config::property_reader& reader, options& node, net::transpor
   // The largest frame must fit into the node's queues. No property sets the limits of the queues, so raise them here.
   node.waiting_bytes_max = std::max(node.waiting_bytes_max, node.frame_bytes_max);
   node.arrived_bytes_max = std::max(node.arrived_bytes_max, 2 * node.frame_bytes_max);
-  // The transport must accept the largest frame that the node sends.
+  // The transport has one limit for both directions, so give it the largest frame that the node accepts.
   transport.frame_bytes_max = incoming_frame_bytes_max(node);
   transport.in_flight_bytes_max = std::max(transport.in_flight_bytes_max, 4 * node.frame_bytes_max);
   const std::size_t two_frames = 2 * transport.frame_bytes_max;

@@ -51,7 +51,7 @@ class resolver {
   /// `Locator::findAdapterById`, for adapters and replica groups.
   ///
   /// - A dynamic adapter: the proxy that its server registered.
-  /// - A dynamic group: the endpoints of all its members, always in the same order (key_order.hpp).
+  /// - A dynamic group: its members' endpoints in a fixed order (key_order.hpp), without failing ones unless all fail.
   /// - A deployed group: the endpoints of up to `n-replicas` active members, or of all if that setting is 0. The
   ///   group's policy selects the members at random, round-robin, by ascending priority, or by load (balancing.hpp).
   ///

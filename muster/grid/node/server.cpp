@@ -384,7 +384,7 @@ void server::become_inactive() {
 instant server::next_deadline() const noexcept {
   const auto if_ahead = [&](instant time) { return time > shared_.now ? time : instant_never; };
   // If a rollout waits for this server to be healthy (`prove_server`), wake up once it has been active for
-  // `server_start_period`. After that, each health check re-evaluates the request.
+  // `server_start_period`. After that, each result of a health check may end the rollout's wait.
   const auto proven_at =
       proof_.is_pending() && is_active() ? *run_->activation_time + server_start_period : instant_never;
   return std::min({run_ ? std::min(run_->next_deadline(), health_.next_deadline(*run_)) : instant_never,

@@ -7,8 +7,8 @@
 #include "muster/grid/registry/admin_result.hpp"
 #include "muster/grid/registry/service.hpp"
 
-/// The per-server steps of restarts, rollouts and updates that wait for healthy servers. Any thread may call these
-/// functions. Their callbacks run in a separate task on the replica's strand.
+/// The per-server steps of restarts, rollouts and updates that wait for healthy servers. Except for `observe`, any
+/// thread may call these functions, and their callbacks run in a separate task on the replica's strand.
 namespace muster::registry {
 
 /// Whether the server is running or has a problem. Both cases count alike, so that the next update has to verify that a

@@ -100,7 +100,7 @@ class replica {
   /// Reports the outcome of contacting one peer in the search for replicas with this `round` number. Report
   /// `reach::answered` only after passing the peer's answer to `handle_message`, or if the peer is this replica itself.
   void handle_contact(const contact& outcome, std::uint64_t round);
-  /// Removes an entry of `known_replicas`, because its address now belongs to another grid.
+  /// Removes an entry of `known_replicas`, because the replica was retired or its address now belongs to another grid.
   void forget_replica(const replica_info& known, instant now);
   /// This replica's endpoints have changed, or have just become known. The replica announces them immediately.
   void handle_endpoints(bytes endpoints, instant now);

@@ -32,7 +32,7 @@ class replica_search {
   /// Adds the locator of the replica in this process, which needs no connection.
   void add_collocated(const std::shared_ptr<Ice::ObjectPrx>& locator);
   /// Asks each known locator address for its replica's internal endpoints, unless a request to that address is pending.
-  /// Does not wait. The node's core supplies the arguments of this and the next two functions; see `grid_node::ready`.
+  /// Does not wait. `grid_node::ready` explains `connected_replicas`, and the arguments of the next two functions.
   void ask(const std::set<std::string>& connected_replicas);
   void forget(const std::set<std::string>& strangers);
   void forget_all_but(const std::vector<node_protocol::member>& members);

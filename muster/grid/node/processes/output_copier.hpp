@@ -10,7 +10,7 @@
 
 namespace muster::os {
 
-/// The name under which a node starts its own program to run `copy_output`.
+/// A node starts its own executable with this name as argv[0], and that process runs `copy_output`.
 inline constexpr std::string_view output_copier_name = "output-copier";
 
 /// Asks the `output_copier` to also write a stream to the program's combined log of stdout and stderr (its journal).
