@@ -3,6 +3,18 @@
 #include <algorithm>
 
 namespace muster::registry {
+namespace {
+
+std::string how_to_delete_record(const arbiter::options& arbiter) {
+  if (arbiter.kind == "etcd") return fmt::format(" with `etcdctl del /muster/{}`", arbiter.key);
+  // Without a namespace, kubectl uses that of its own context, where another grid may have a Lease of the same name.
+  if (arbiter.kubernetes_namespace.empty()) {
+    return fmt::format(" with `kubectl delete lease {} -n NAMESPACE`, using this pod's namespace", arbiter.key);
+  }
+  return fmt::format(" with `kubectl delete lease {} -n {}`", arbiter.key, arbiter.kubernetes_namespace);
+}
+
+}  // namespace
 
 replication::options to_replication_options(const config::registry_settings& settings) {
   replication::options options;
@@ -35,9 +47,7 @@ replication::options to_replication_options(const config::registry_settings& set
   // With an arbiter, pause only briefly between searches for replicas, because a bootstrap or a promotion has to wait
   // until a search has ended.
   if (!settings.arbiter.kind.empty()) options.retry_delay_max = std::chrono::seconds{1};
-  const auto& record = settings.arbiter.key;
-  options.record_removal = settings.arbiter.kind == "etcd" ? fmt::format(" with `etcdctl del /muster/{}`", record)
-                                                           : fmt::format(" with `kubectl delete lease {}`", record);
+  options.record_removal = how_to_delete_record(settings.arbiter);
   return options;
 }
 
