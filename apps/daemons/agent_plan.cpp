@@ -398,13 +398,15 @@ std::string greeting_of(const agent_plan& plan, const config::node_settings& set
   add("Console", url + "/ui/");
   if (!dns.host.empty()) add("DNS", catalog::authority_of(dns.host, dns.port));
   add("Locator", settings.locator.default_locator);
-  if (!contact.local_locator.empty()) add("Ice here", "Ice.Default.Locator=" + contact.local_locator);
+  if (!contact.local_locator.empty()) add("For Ice", "Ice.Default.Locator=" + contact.local_locator);
   add("Data", plan.options.data + (plan.options.is_dev ? ", until the agent stops" : ""));
   if (settings.registry && plan.options.join.empty()) add("Token", settings.registry->access.first_token_file);
   if (plan.trusts_network()) {
-    out +=
-        "\nINSECURE: anybody on the network can register services, or pose as a replica or an agent.\n"
-        "For safety, this grid accepts no deployments, and this agent runs no programs.\n";
+    out += "\nINSECURE: anybody on the network can register services, or pose as a replica or an agent.\n";
+    if (settings.registry && !settings.registry->accepts_deployments) {
+      out += "For safety, this server agent accepts no deployments.\n";
+    }
+    if (!settings.runs_programs) out += "For safety, this agent runs no programs.\n";
   } else if (plan.options.tls.empty()) {
     out += "\nWithout --tls, any user of this machine can pose as a replica or an agent.\n";
   }

@@ -97,9 +97,9 @@ std::size_t reader::count(std::size_t item_bytes_min) noexcept {
 
 void reader::keep(std::size_t item_memory_bytes) noexcept {
   if (item_memory_bytes > memory_left_) {
-    set_failed(
-        fmt::format("decoding the items would exceed the limit of {} bytes of memory for each byte of the message",
-                    memory_factor_max));
+    set_failed(fmt::format(
+        "the items of a container in the message would take more than {} times the message's size in memory",
+        memory_factor_max));
   }
   memory_left_ -= failed_ ? 0 : item_memory_bytes;
 }

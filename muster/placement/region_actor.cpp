@@ -379,7 +379,10 @@ std::string region_actor::obstacle() const {
   }
   if (!obstacle_.of_node.empty() || core_.is_admitted()) return obstacle_.of_node;
   if (const auto awaited = core_.awaited_peers(); !awaited.empty()) {
-    return fmt::format("this node is waiting for confirmation from {}", fmt::join(awaited, ", "));
+    return fmt::format(
+        "this node has no answer from {} yet, which may still run the actors; if this persists, check the network to "
+        "them",
+        fmt::join(awaited, ", "));
   }
   return "this node does not reach all seeds, so it waits for cluster.majority-delay in case a partitioned node still "
          "runs the actors";

@@ -138,6 +138,9 @@ class TwoMachinesTest(test_agent.AgentTest):
         agent = second.start("--join", first.host, "--insecure")
         for member in (server, agent):
             self.assertIn("INSECURE: anybody on the network", member.log())
+            self.assertIn("runs no programs", member.log())
+        self.assertIn("accepts no deployments", server.log())
+        self.assertNotIn("accepts no deployments", agent.log(), "a client agent does not know what its grid accepts")
         self.assertEqual(second.call(first.host, "agent/service/register", {"Name": "web"})[0], 200)
         self.wait_addresses([first.host])
         own_port = {"Name": "db", "Check": {"TCP": "127.0.0.1:8500", "Interval": "1s"}}

@@ -65,7 +65,7 @@ struct describer {
     return fmt::format("{} `{}'{}{}", action, subject, detail.empty() ? "" : ": ", detail);
   }
   std::string operator()(const put_token& proposed) const {
-    return fmt::format("add token `{}' with the right {}", proposed.token.name, proposed.token.right);
+    return fmt::format("add token `{}' (right: {})", proposed.token.name, proposed.token.right);
   }
   std::string operator()(const remove_token& proposed) const { return fmt::format("remove token `{}'", proposed.name); }
 };

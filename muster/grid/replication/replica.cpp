@@ -266,7 +266,12 @@ result<std::unique_ptr<replica>> replica::make(options options, stored_state sto
     meta = *std::move(decoded);
   }
   auto log = change_log::from_entries(std::move(stored.log), meta.history.last);
-  if (!log) return fail(log.error());
+  if (!log) {
+    return fail(
+        log.error().code,
+        "{}; copy the data from another replica (docs/guide/recovery.md#replace-a-replicas-disk), or restore a backup",
+        log.error().message);
+  }
   auto inner = std::make_unique<state>(std::move(options), std::move(meta), *std::move(log), machine, random);
   inner->shared.digest = stored.digest;
   const auto& settings = inner->shared.options;

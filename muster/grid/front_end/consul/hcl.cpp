@@ -121,7 +121,7 @@ class hcl_parser {
     for (std::size_t open_braces = 0; open_braces != 0 || !rest_.starts_with('"');) {
       if (rest_.empty() || (open_braces == 0 && rest_.starts_with('\n'))) return expected("a closing quote");
       if (open_braces == 0 && rest_.starts_with('\\')) {
-        if (!read_escape(out)) return expected(R"(an escape such as \\ or \n)");
+        if (!read_escape(out)) return expected(R"(a valid escape after each backslash, such as \\ or \n)");
         continue;
       }
       const bool opens = rest_.starts_with('{') && (open_braces != 0 || (knows_braces_ && follows_dollar()));

@@ -115,7 +115,9 @@ result<void> commands::rejoin(ticket id, const std::string& name, instant now) {
                 "'{}' is a slave, so it cannot make another replica rejoin; run the command at the master, '{}'",
                 shared_.options.name, master->name);
   }
-  return fail(errc::not_master, "'{}' follows no master; run the command at the master, or at '{}'",
+  return fail(errc::not_master,
+              "'{}' follows no master, so it cannot make another replica rejoin; send the command to the master, or to "
+              "'{}' itself",
               shared_.options.name, name);
 }
 
