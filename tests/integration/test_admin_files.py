@@ -88,7 +88,9 @@ class FileTest(NodeTest):
         self.file.symlink_to(private_file)
         self.assertEqual(read_rest(self.open_log(1)), "3\n")
         private_file.chmod(0o640 if IS_ROOT else 0)
-        self.assertIn("Permission denied", self.refusal_reason(self.open_log))
+        reason = self.refusal_reason(self.open_log)
+        self.assertIn("Permission denied", reason)
+        self.assertEqual("as the server's user, 'nobody'" in reason, IS_ROOT, reason)
 
     def test_no_file_can_be_read_if_the_servers_user_is_mapped_to_no_account(self) -> None:
         accounts = self.grid.scratch / "accounts"

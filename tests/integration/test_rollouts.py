@@ -91,7 +91,7 @@ class MasterTest(RolloutTest):
         self.assertNotIn("rollout_target", self.agent.api().get("/applications/web"), "it may contain secrets")
         self.muster("app", "undo", "web")
         self.assertEqual(retry.wait_end(), 1)
-        self.assertIn("the rollout has failed", retry.errors[-1])
+        self.assertIn("the rollout has failed and its update was discarded", retry.errors[-1])
 
     def test_the_stop_of_the_masters_own_programs_does_not_fail_a_rollback(self):
         self.muster(*self.update)

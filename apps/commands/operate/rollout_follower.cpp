@@ -52,7 +52,7 @@ std::optional<rollout_target> rollout_target_of(const json::value& application) 
 }
 
 std::string rollout_follower::interruption_text() const {
-  return fmt::format("\nThe rollout goes on, and `muster status` shows it. To {}: muster app undo {}{}\n",
+  return fmt::format("\nAn unfinished rollout goes on, and `muster status` shows it. To {}: muster app undo {}{}\n",
                      subject_.is_restart ? "cancel it" : "roll it back", printable(shell_word(subject_.application)),
                      grid_options_text(properties_));
 }
@@ -114,8 +114,11 @@ result<void> rollout_follower::follow(const error& refusal) {
       return is_own_answer ? fail(refusal) : outcome();
     }
     if (!std::exchange(has_announced_wait_, true)) {
-      print_warning(subject_.program,
-                    "the master has not finished the rollout; waiting for this master or its successor to continue it");
+      print_warning(
+          subject_.program,
+          found ? "the master has not finished the rollout; waiting for it or its successor to continue"
+                : fmt::format("this command reaches no master ({}); waiting for a master to continue the rollout",
+                              printable(found.error().message)));
     }
     if (found && field(record_, "running") == "true") {
       deadline = os::now() + successor_patience;
@@ -135,16 +138,19 @@ result<void> rollout_follower::follow(const error& refusal) {
   if (const auto reason = field(record_, "waiting"); !reason.empty()) {
     return fail(errc::outcome_unknown, "the rollout is unfinished: {}", printable(reason));
   }
-  return fail(
-      errc::outcome_unknown,
-      "no master has continued the rollout within {} s; the next master resumes it automatically; see `muster status`",
-      successor_patience.count());
+  return fail(errc::outcome_unknown,
+              "this command has seen no master continue the rollout within {} s; the next master resumes it "
+              "automatically; see `muster status`",
+              successor_patience.count());
 }
 
 result<void> rollout_follower::outcome() const {
   const auto state = field(record_, "state");
   const auto failure = printable(field(record_, "failure"));
-  if (state == "failed") return fail(errc::conflict, "the rollout has failed, because {}", failure);
+  if (state == "failed") {
+    return fail(errc::conflict, "the rollout has failed{}, because {}",
+                subject_.is_restart ? "" : " and its update was discarded", failure);
+  }
   if (state != "complete") {
     return fail(errc::conflict, "the rollout is interrupted until you run `muster app resume` or `muster app undo`{}{}",
                 failure.empty() ? "" : ": ", failure);

@@ -198,7 +198,9 @@ result<void> report_copies(const config::deploy_program& command, const starting
   }
   print_check_warning(*start.grid, wanted.name);
   if (command.allows_down_nodes) print_held_copies(*start.grid, wanted);
-  if (!tally->troubles.empty()) return fail(errc::conflict, "{}", tally->troubles.begin()->second);
+  if (!tally->troubles.empty()) {
+    return fail(errc::conflict, "the requested version stays deployed, but {}", tally->troubles.begin()->second);
+  }
   if (away.size() < wanted.copies.size() || command.allows_down_nodes) return {};
   return fail(errc::conflict,
               "the change is stored, but the nodes of all copies are down or drained; see `muster nodes list`");

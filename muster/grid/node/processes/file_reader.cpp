@@ -74,8 +74,13 @@ auto as_user_of(const descriptor::server_plan& plan, bool allows_root, const std
     if (!user) return fail(user.error());
     if (!*user) return read(path);  // the server runs under the node's account
     const file_user_guard guard{**user};
-    if (guard.is_active()) return read(path);
-    return fail(errc::permission_denied, "cannot switch to the user '{}' to read '{}'", (*user)->name, path.string());
+    if (!guard.is_active()) {
+      return fail(errc::permission_denied, "cannot switch to the user '{}' to read '{}'", (*user)->name, path.string());
+    }
+    auto chunk = read(path);
+    if (chunk || chunk.error().code != errc::unavailable) return chunk;
+    return fail(errc::unavailable, "{} (the node reads the file as the server's user, '{}')", chunk.error().message,
+                (*user)->name);
   };
 }
 
