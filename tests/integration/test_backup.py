@@ -29,7 +29,7 @@ class AgentsTest(FoundedGridTest):
         return [one["name"] for one in self.slave.api().get("/applications")]
 
     def run_shop(self, version, copies=2):
-        self.founder.muster("run", "shop", "--copies", copies, "--env", f"VERSION={version}", "--",
+        self.founder.muster("run", "shop", "--copies", copies, "--env", f"VERSION={version}", "--dir", "/", "--",
                             "/usr/bin/tail", "-f", f"--pid={os.getpid()}", "/dev/null")
 
     def test_a_restore_keeps_unchanged_programs_and_revives_no_token(self):
@@ -72,7 +72,7 @@ class AgentsTest(FoundedGridTest):
 
     def test_a_repeated_restore_does_not_succeed_while_its_program_cannot_start(self):
         (program := self.folder / "tail").symlink_to("/usr/bin/tail")
-        self.founder.muster("run", "shop", "--", program, "-f", f"--pid={os.getpid()}", "/dev/null")
+        self.founder.muster("run", "shop", "--dir", "/", "--", program, "-f", f"--pid={os.getpid()}", "/dev/null")
         self.backup("save")
         self.founder.muster("app", "remove", "shop")
         program.unlink()
