@@ -67,8 +67,9 @@ class actor {
   /// Called once after this actor has requested it with `actor_context::call_when_drained`, normally when the mailbox
   /// has become empty.
   virtual void on_drained(context&) {}
-  /// Called once, after the last message and after all children have stopped. A restart destroys this object
-  /// without calling `on_stop`, so release resources in the destructor.
+  /// Called once, after the last message and after all children have stopped. A restart destroys this object without
+  /// calling `on_stop`, and so does an expired lease of a singleton or an entity. So release resources in the
+  /// destructor.
   virtual void on_stop(context&) {}
 };
 
@@ -167,7 +168,8 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
   awaitable<void> sleep(any_duration delay);
   /// Calls `function(args...)` on a thread for blocking work. `co_await` rethrows its exception. The call may outlive
   /// the coroutine and the actor's object, so `function` cannot capture, and `args` must not point into the coroutine
-  /// or the actor. The actor's stop or restart waits for a running call, as it does for a child.
+  /// or the actor. The actor's stop or restart waits for a running call, as it does for a child. Only a restart that
+  /// keeps the old coroutines running (`supervision::spares_coroutines`) does not wait.
   template <typename Function, typename... Args>
   awaitable<std::decay_t<std::invoke_result_t<Function, Args...>>> run_blocking(Function function, Args... args);
 

@@ -11,7 +11,8 @@ namespace muster::actor_kernel {
 struct work_figures;
 
 /// Counts the messages that enter and leave the mailbox of a *measured* actor: one that is registered under a key, a
-/// singleton or an entity. Messages to other actors cost no clock read and no atomic addition. Thread-safe.
+/// singleton or an entity. Messages to other actors cost no clock read and no atomic addition, unless they carry a
+/// trace. Thread-safe.
 class actor_meter {
  public:
   explicit actor_meter(work_figures* shared) noexcept : shared_{shared} {}

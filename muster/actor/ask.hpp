@@ -57,7 +57,7 @@ class pending_ask : public endpoint, public short_lived {
   [[nodiscard]] bool asks_key(std::string_view key_path, std::string_view request_name) const;
   /// Fails the ask unless its target has accepted the request.
   void handle_sent(tell_outcome outcome);
-  /// Fails the ask with this error, unless it has already ended.
+  /// Fails the ask with this error, unless it has already ended or a remote answer is queued for decoding.
   void fail_with(error cause, request_fate fate = request_fate::unknown);
   void handle_system_stopped();
   /// True if the target is a remote actor on that node.

@@ -159,7 +159,8 @@ class cell : public endpoint, public runnable {
   /// Calls the actor's `on_drained`, unless the actor is waiting for its coroutines or is not running. Returns true if
   /// it made the call.
   bool notify_drained() noexcept;
-  /// True if the actor is neither starting nor stopping, and the next message (if any) may be handled inside `tell`.
+  /// True if the actor is neither starting nor stopping, has no lease and uses no coroutines, and the next message (if
+  /// any) may be handled inside `tell`.
   [[nodiscard]] bool may_run_on_sender() noexcept;
 
   const std::shared_ptr<kernel_state> kernel_;

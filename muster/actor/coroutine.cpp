@@ -58,9 +58,9 @@ class blocking_call {
   trace_ptr trace_;
 };
 
-/// Runs one `run_blocking` call as a child of the calling actor, under that actor's lease. The caller's next instance
-/// cannot start until this child has stopped, so a new instance of an entity never loads state that the old one is
-/// still writing.
+/// Runs one `run_blocking` call as a child of the calling actor, under that actor's lease. Unless
+/// `supervision::spares_coroutines` is set, the caller's next instance cannot start until this child has stopped. So a
+/// new instance of an entity never loads state that the old one is still writing.
 class blocking_caller final : public actor<std::monostate> {
  public:
   explicit blocking_caller(blocking_call call) noexcept : call_{std::move(call)} {}

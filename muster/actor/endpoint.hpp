@@ -84,8 +84,9 @@ class endpoint {
   [[nodiscard]] virtual erased_acceptor find_acceptor(const message_type& type) const noexcept = 0;
 
   /// Queues an encoded message, and takes ownership unless it rejects the message. Returns `unsendable` if this
-  /// endpoint does not accept the type. An endpoint that is not an actor, such as an ask, may have the actor `spare`
-  /// decode the message.
+  /// endpoint takes no encoded messages, or is a singleton or an entity that does not accept the type. Other receivers
+  /// check the type only when the message is decoded. An endpoint that is not an actor, such as an ask, may have the
+  /// actor `spare` decode the message.
   [[nodiscard]] virtual tell_outcome offer_undecoded(std::unique_ptr<undecoded_message>& /*message*/, cell& /*spare*/) {
     return tell_outcome::unsendable;
   }

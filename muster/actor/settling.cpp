@@ -141,14 +141,14 @@ class settler final : public actor<settling_step> {
     if (kernel.asks().hold_until_ended(round)) round->has_found_work = true;
     for (const auto& active : kernel.active_user_actors(placed_)) {
       if (active->is_busy()) round->has_found_work = true;
-      // Send two signals. The first skips the queue, to find the coroutines that are running now. The second waits
-      // behind the queued messages, so that the stop waits for those too.
+      // Send two signals. The first overtakes the messages that wait for the actor's coroutines, to find those
+      // coroutines. The second stays behind all queued messages, so that the stop waits for these too.
       for (const bool waits : {false, true}) active->signal(std::make_unique<round_signal>(round, waits));
     }
   }
 
   /// Starts a check of whether any active actor has a coroutine that has not stalled. The check ends only when each
-  /// busy actor has handled its queued messages.
+  /// busy actor has handled its queued messages, except those that wait for its coroutines.
   void begin_probe(context& self) const {
     const auto probe = std::make_shared<settling_round>(self.self(), settling_event::probe_ended);
     for (const auto& active : self.kernel_cell().kernel().active_user_actors(placed_)) {

@@ -43,7 +43,8 @@ class instance_factory {
 };
 
 /// Creates and starts an actor. Fails with `invalid_argument` for an invalid name or option, `already_exists` if a
-/// sibling has the name, or `unavailable` if the system or the parent is stopping.
+/// sibling has the name, `unavailable` if the system or the parent is stopping, or `limit_exceeded` if the thread for
+/// `actor_threads::own` cannot be started.
 template <typename M>
 [[nodiscard]] result<actor_ref<M>> spawn_at(const spawn_location& location, const spawn_options& options,
                                             std::string_view actor_type, std::unique_ptr<instance_factory<M>> factory);

@@ -16,6 +16,8 @@ struct supervision {
     stop,  ///< the actor stops, and its watchers are notified
     /// A new instance of the actor's class takes over the ref, the queued messages and the watchers. The old instance's
     /// timers, watches and pending `ask` calls are cancelled, and its children stop before the new instance starts.
+    /// With `spares_coroutines`, they all last until the old instance's coroutines end, and the new instance starts at
+    /// once.
     restart,
   };
 

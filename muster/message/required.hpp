@@ -75,7 +75,7 @@ inline constexpr bool is_lossy_answer<std::variant<Alternatives...>> = (is_lossy
 
 /// Does not compile unless messages of type T can be sent to other nodes. The error says what is wrong with T. Two
 /// cases get only a warning, because they work within one node: a type that would lose data in transit, and a request
-/// whose reply type has no `message_name`.
+/// whose reply cannot be sent, for example because the type of its `reply_to` has no `message_name`.
 template <typename T>
 constexpr void require_sendable() {
   if constexpr (actor_kernel::is_variant<T>) {

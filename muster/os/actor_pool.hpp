@@ -16,7 +16,7 @@ namespace muster::os {
 class socket_poller;
 
 /// The threads that run actor systems. A *turn* is one call of `runnable::run`, in which an actor handles queued
-/// messages. *System actors* are those directly under /system; all others are *user actors*.
+/// messages. *System actors* are those that `spawn_system` starts; all others are *user actors*.
 ///
 /// One thread always stays free for timers and for the system actors that never block (`spawn_options::is_brief`), so
 /// user actors cannot delay them. If a user actor blocks, other user actors may wait about 10 ms, until the pool adds a

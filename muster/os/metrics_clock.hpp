@@ -16,8 +16,8 @@ namespace muster::os {
 template <typename Source>
 class extrapolated_clock {
  public:
-  /// After this many cycles, or after `extrapolation_max`, `now` reads the steady clock again. This bounds the error if
-  /// the cycle counter jumps.
+  /// After this many cycles, `now` reads the steady clock again. This bounds the error if the cycle counter jumps. If
+  /// that many cycles take longer than `extrapolation_max`, `now` does not extrapolate at all.
   static constexpr std::uint64_t cycles_max = 1U << 18U;
   static constexpr duration extrapolation_max = std::chrono::microseconds{250};
 
