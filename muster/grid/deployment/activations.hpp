@@ -11,7 +11,8 @@ namespace muster::deployment {
 /// Activates adapters on demand, and keeps the locate requests that wait for them. An adapter has at most one
 /// activation at a time. Requests share one *search* if the replica group's load balancing has chosen the same members
 /// for them. A search activates those members, and tries the next candidate whenever one fails. It ends when enough
-/// members are active, when none is left to try, or when a member starts too slowly (`options::member_timeout`).
+/// members are active, when none is left to try, or when a member starts too slowly while another one is already active
+/// (`options::member_timeout`).
 class activations {
  public:
   activations(shared_state& shared, grid_state_builder& grid, node_requests& requests)

@@ -88,8 +88,9 @@ class administration : public std::enable_shared_from_this<administration> {
   void finish_update(const requester& caller, done answer);
 
   /// The next five functions change applications. Each answers once the connected nodes have applied the change. The
-  /// change succeeds even if a node is disconnected or does not answer. If a node cannot install or update a server,
-  /// the change stays stored, and the answer is an error that says so.
+  /// change succeeds even if a node is disconnected or, unless `policy.is_reviewed` is set, does not answer. If a node
+  /// cannot install or update a server, the change stays stored, and the answer is an error that says so. A sync with
+  /// `policy.rolling_delay` is different: it runs as a rollout, which rolls back after a failure.
   void add_application(const requester& caller, IceGrid::ApplicationDescriptor application, const update_policy& policy,
                        done answer);
   void sync_application(const requester& caller, IceGrid::ApplicationDescriptor application,
@@ -112,7 +113,7 @@ class administration : public std::enable_shared_from_this<administration> {
   [[nodiscard]] admin_result<void> patch_application(const std::string& name) const;
   [[nodiscard]] admin_result<void> patch_server(const std::string& id) const;
 
-  // --- Servers and nodes. These work on every replica, also without a master. ---
+  // --- Servers, nodes and replicas. Up to `drain_node`, these work on every replica, also without a master. ---
 
   /// Describes a deployed server. If the server's node is connected, the `${node.*}` variables in the descriptor are
   /// replaced with that node's values.

@@ -79,8 +79,8 @@ class node_registry {
   void await_applied(replication::serial serial, rollout_done done);
 
   /// Activates adapters from `candidates`, and calls `done` when enough of them are active, none is left to try, or one
-  /// starts too slowly. `id` is the adapter or replica group that a client wants to locate. The call fails only if this
-  /// replica is stopping or has too many requests (`failure_origin::replica`).
+  /// starts too slowly while another is active. `id` is the adapter or replica group that a client wants to locate. The
+  /// call fails only if this replica is stopping or has too many requests (`failure_origin::replica`).
   void await_active(std::string id, locator::activation_candidates candidates, request_done done);
 
   // `registry::service` calls the following functions on the strand.

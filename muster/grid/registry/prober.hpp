@@ -16,7 +16,8 @@ class prober {
   virtual ~prober() = default;
 
   [[nodiscard]] virtual std::shared_ptr<const services::machine> own_machine() = 0;
-  /// Runs one probe, connecting only to addresses that `services::may_call` allows. Calls `done` once, on any thread.
+  /// Runs one probe. Unless `wanted.is_of_adapter` is set, it connects only to addresses that `services::may_call`
+  /// allows. Calls `done` once, on any thread.
   virtual void run(const services::probe& wanted, std::function<void(services::probe_outcome)> done) = 0;
 };
 

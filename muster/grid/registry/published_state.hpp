@@ -74,10 +74,12 @@ struct published_state {
   /// The client endpoints of a more up-to-date replica, which clients should use while this one is stale. Null if none
   /// is known.
   catalog::encoded_proxy better_replica;
-  /// On a slave, the name of the master that it follows. On a master, its own name. Empty if there is no master.
+  /// On a slave, the name of the master that it follows. On a master, its own name, but only while it accepts changes
+  /// or is read-only. Otherwise empty.
   std::string master_name;
-  /// Equal to `master_name` if that is set. Otherwise the last known master, which is remembered across restarts. Error
-  /// messages name it, so that a caller knows where to send changes. Empty on a replica that has never known a master.
+  /// Equal to `master_name` if that is set. Otherwise the last known master. That name is not stored, so after a
+  /// restart it is a guess based on the known replicas. Error messages name it, so that a caller knows where to send
+  /// changes. Empty on a replica that has never known a master.
   std::string last_master_name;
   replication::phase phase{replication::phase::asking};
   replication::term term;

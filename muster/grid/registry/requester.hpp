@@ -7,7 +7,8 @@
 
 namespace muster::registry {
 
-/// The sender of a request. If it has no session, like a server that registers an adapter, only `address` is set.
+/// The sender of a request. `id` is zero if it has no session, like an HTTP client or a server that registers an
+/// adapter.
 struct requester {
   session::session_id id{};
   std::string user{};

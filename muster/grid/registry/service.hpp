@@ -167,7 +167,8 @@ class service {
   void show_stall(std::shared_ptr<const published_state> seen, const std::string& successor) {
     publisher_.show_stall(std::move(seen), successor);
   }
-  /// Makes all replicas forget a missing agent. Fails with `not_found`, or with `conflict` while the agent answers.
+  /// Makes all replicas forget a missing agent. Fails with `not_found`, or with `conflict` while the agent answers or a
+  /// server is deployed on it.
   void retire_agent(const std::string& name, std::function<void(const result<void>&)> done);
 
   /// Shuts down the named replica. Fails with `not_found` unless it is this replica or an active slave.

@@ -28,9 +28,9 @@ struct trust_ports {
 };
 
 /// Manages a replica's certificate revocations. It accepts them from an operator and from machines whose certificates
-/// have the server role and are not revoked. It enforces and stores them, and only then passes them to the other
-/// replicas and its nodes. Use it only on the replica's strand, except that any thread may call `revoke` and
-/// `handle_replica`.
+/// have the server role and are not revoked. It enforces them and tries to store them, and then passes them to the
+/// other replicas and its nodes, even if the write has failed. Use it only on the replica's strand, except that any
+/// thread may call `revoke`, `handle_replica` and `is_refused`.
 class trust_keeper {
  public:
   struct ports {
@@ -48,7 +48,7 @@ class trust_keeper {
 
   /// Revokes the certificates that were issued for `name` up to `until_ms`, or up to now by default. Answers once all
   /// connected replicas and nodes have stored the revocation, or after a few seconds. Fails with `conflict` if `name`
-  /// is the master.
+  /// is the master, unless `until_ms` spares the master's newest certificate.
   void revoke(const requester& caller, const std::string& name, std::optional<std::int64_t> until_ms,
               revocation_done done);
   /// Records another replica's machine, and merges its revocations. Call it when that replica has introduced itself on

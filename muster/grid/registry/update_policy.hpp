@@ -30,13 +30,13 @@ struct update_policy {
   std::optional<duration> rolling_delay{};
   /// If true, a sync fails while this master runs a rollout of the application. If false, the sync ends that rollout.
   bool spares_rollout{false};
-  /// With `waits`: how long each server must keep passing its health check.
+  /// With `waits` or `rolling_delay`: how long each server must keep passing its health check.
   duration stable_time{};
-  /// With `waits`: the servers of a node that is down are skipped. A rollout may then also restart the last available
-  /// instance of a service.
+  /// With `waits` or `rolling_delay`: the servers of a node that is down are skipped. A rollout may then also restart
+  /// the last available instance of a service.
   bool allows_down_nodes{false};
   /// If set, the change fails unless the application's version tag (`tag_of`) still has this value. It may be set only
-  /// together with `is_reviewed`.
+  /// together with `is_reviewed`, or for a rolling update.
   std::optional<std::string> expected_tag{};
   /// The nodes keep the data of the servers that the change removes.
   bool keeps_data{false};

@@ -10,8 +10,8 @@
 namespace muster::rollout {
 
 enum class action : std::uint8_t {
-  // The first five actions write a change to the database (see `stores_change`). They also fail if a node does not
-  // apply that change.
+  // The first five actions write a change to the database (see `stores_change`). Except for `store_record`, they also
+  // wait for the nodes, and fail if a node cannot install or update a server.
   store_progress,   ///< gives the target descriptor to the servers updated so far, and the previous one to the rest
   review_progress,  ///< stores the progress, and also waits until the nodes have applied earlier steps
   store_record,     ///< stores the rollout's state without changing any server

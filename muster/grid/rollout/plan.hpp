@@ -32,7 +32,8 @@ void leave_out(record& progress, std::size_t index);
 /// operator has asked for an undo.
 [[nodiscard]] bool is_safe_to_resume(const record& progress, const scope& changes, const grid_view& grid);
 /// Returns the first step whose node is down, but only if continuing without that node would stop the last instance of
-/// a service.
+/// a service, or if the nodes of all steps are down. Returns nullopt with `--allow-down`, and if the rollout has no
+/// more servers to stop.
 [[nodiscard]] std::optional<std::size_t> find_lost_spare(const record& progress, const scope& changes,
                                                          const grid_view& grid);
 

@@ -7,8 +7,8 @@
 
 namespace muster::probes {
 
-/// Runs the master's health checks. It connects only to addresses that the policy against SSRF (`services::may_call`)
-/// allows.
+/// Runs a replica's health checks. It connects only to addresses that the policy against SSRF (`services::may_call`)
+/// allows. The checks of dynamic adapters (`services::probe::is_of_adapter`) are exempt from that policy.
 class service_prober final : public registry::prober {
  public:
   explicit service_prober(const config::service_settings& settings) : settings_{settings} {}
