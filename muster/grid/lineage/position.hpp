@@ -21,13 +21,13 @@ using serial = strong<struct serial_tag, std::uint64_t>;
 enum class term_origin : std::uint8_t {
   decision = 4,   ///< a new database, `--force` or an import; also any unmarked term from before 0.5.0
   copy = 8,       ///< a master started on a restored or cloned database, without `--force`
-  promotion = 9,  ///< a switchover or a promotion, without `--force`
-  takeover = 10,  ///< an automatic failover to a replica that the arbiter listed as in sync
+  promotion = 9,  ///< a switchover, a promotion or an old master's return, unless another value applies
+  takeover = 10,  ///< a failover, switchover or promotion (even forced) of a replica listed as in sync by the arbiter
 };
 
-/// The period in which one master orders the changes. The number rises by one when a slave is promoted (restarted as
-/// master with its own database). If two slaves are promoted at the same time, their terms have the same number and
-/// different random ids. Number 0 is "no term".
+/// The period in which one master orders the changes. A new term, such as that of a promoted slave, gets a number above
+/// all that its master knows. If two slaves are promoted at the same time, their terms may have the same number, but
+/// have different random ids. Number 0 is "no term".
 struct term {
   std::uint64_t number{0};
   uuid id;

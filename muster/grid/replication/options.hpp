@@ -42,8 +42,9 @@ struct options {
   /// Whether an arbiter (etcd or Kubernetes) decides who is master. If so, the replica starts as a slave, whatever its
   /// `role`.
   bool has_arbiter{false};
-  /// The configured endpoints of the grid's replicas. An empty replica creates a grid only after each of them has
-  /// answered. Unless the list is empty, `replica::handle_locators` replaces it with the resolved addresses.
+  /// The configured endpoints of the grid's replicas. An empty replica bootstraps a grid only after each of them has
+  /// answered, unless the bootstrap is forced. An empty replica that starts in the role `master` does not require their
+  /// answers. Unless the list is empty, `replica::handle_locators` replaces it with the resolved addresses.
   std::vector<std::string> locators{};
   /// Text to append when a message advises deleting the arbiter's record, such as " with `etcdctl del /muster/grid`".
   std::string record_removal{};

@@ -71,8 +71,9 @@ class replica {
   /// be an active slave. A slave without a master can promote only itself, and first runs the same checks as a starting
   /// master. `force` overrides these checks, like `options::force`.
   void handle_promotion(ticket id, const std::string& successor, bool force, instant now);
-  /// Makes this empty replica the master of a new grid. Fails with `conflict` if any replica has data or is also
-  /// bootstrapping. Without `force`, it also fails if one of `options::locators` does not answer.
+  /// Makes this empty replica the master of a new grid. Fails with `already_exists` if this or another replica has
+  /// data. If two replicas bootstrap at once, the one whose name sorts later fails with `conflict`. Without `force`,
+  /// the command also fails with `conflict` if one of `options::locators` does not answer.
   void handle_bootstrap(ticket id, bool force, instant now);
   /// Pauses or resumes automatic failover, and completes once the arbiter has recorded that.
   void handle_takeover_pause(ticket id, bool pauses, instant now);
@@ -132,7 +133,8 @@ class replica {
   [[nodiscard]] bool has_database() const noexcept;
   /// Whether this slave has just started and should not serve yet; see `options::startup_catch_up_timeout`.
   [[nodiscard]] bool is_catching_up_after_start() const noexcept;
-  /// Whether this replica is a master and accepts changes.
+  /// Whether this replica is a serving master whose leadership is not in doubt. It may still reject a change, for
+  /// example during a switchover or if too few slaves are active.
   [[nodiscard]] bool accepts_changes() const noexcept;
   /// Whether this replica accepts changes, has enough active slaves, and its store has not recently rejected a change.
   [[nodiscard]] bool can_acknowledge(instant now) const;
@@ -168,7 +170,7 @@ class replica {
   /// Whether the database was recently restored or copied. That is so if this process became master on such a database,
   /// or if an earlier process did and no change has been made since.
   [[nodiscard]] bool is_just_restored() const;
-  /// Whether the store has refused the last change, usually because the disk is full.
+  /// Whether the store has refused the last change, usually because the disk is full. This expires after a minute.
   [[nodiscard]] bool has_storage_trouble() const noexcept;
   [[nodiscard]] replication::status status() const;
   /// The problem that an operator must solve; empty if there is none. Cheaper than reading `status().trouble`.

@@ -31,8 +31,9 @@ struct status {
   std::size_t waiting_proposals{0};
   std::vector<slave_status> slaves;  ///< only on a master; sorted by name
   std::string master_name;           ///< a slave's current master, or a master's own name; may be empty
-  /// Why the replica is in the phase `refused`, `stepped_down`, `start_refused` or `failed`, or why the store refuses
-  /// changes. Empty while all is well.
+  /// The most urgent `condition`, as text: for example why the replica is in the phase `refused`, `stepped_down`,
+  /// `start_refused` or `failed`, why the store refuses changes, or a problem with the arbiter. Empty while all is
+  /// well.
   std::string trouble;
   std::vector<std::string>
       unasked{};  ///< the known replicas that did not answer during this replica's last promotion or start

@@ -79,8 +79,8 @@ class store {
   ///   fails, the unfinished replacement is lost. The caller must then start again with `replacement_begins`.
   [[nodiscard]] virtual result<void> commit(replication::commit&& step) = 0;
 
-  /// Reads the whole content. Called once, before the first commit. Stops at the first error of the visitor and returns
-  /// it.
+  /// Reads the whole content. Called only before the replica starts, but possibly more than once. Stops at the first
+  /// error of the visitor and returns it.
   [[nodiscard]] virtual result<void> load(load_visitor& visitor) = 0;
 
   /// The sum of `row_checksum` over all rows of the current database. Nothing if the store does not track that sum.

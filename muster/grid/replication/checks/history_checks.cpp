@@ -285,9 +285,9 @@ start_verdict check_start(const self_description& self, const durable_meta& meta
     auto reason = is_vacant ? std::nullopt : reason_not_to_start(self, meta, other);
     const bool other_will_step_down = !reason && (is_predecessor(other, self) || gives_way(other, self, meta));
     if (other.name == self.name && !is_forced_read_only && !other_will_step_down) {
-      // Every master is named "Master", so this branch also runs when an old master restarts and meets its successor.
-      // In that case `reason` explains the conflict better than "already running". But `reason` may recommend --force,
-      // so it is not used if --force is already set.
+      // A successor that was configured as the master is named "Master" too, so this branch also runs when an old
+      // master restarts and meets it. In that case `reason` explains the conflict better than "already running". But
+      // `reason` may recommend --force, so it is not used if --force is already set.
       if (options.force || !reason) reason = already_running_message(self.name);
       return refuse(*reason, other);
     }

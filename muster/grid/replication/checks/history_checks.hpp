@@ -45,7 +45,7 @@ struct follow_verdict {
 /// may be refused for these reasons: `other_database`, `lower_term` (the master's term is lower), `split_brain`, and
 /// `lost_acknowledged` (the master lacks changes that the slave knows to be replicated: see `history::replicated`). A
 /// slave may drop changes that only it has stored, because the operator accepted their loss by promoting another
-/// replica. That does not hold if the master is a copy (copy_checks.hpp).
+/// replica. That does not hold if the master is a copy (copy_checks.hpp), or has the same term as the slave.
 [[nodiscard]] follow_verdict check_follow(const self_description& slave, const self_description& master);
 
 /// Returns the error text for replicas without a common protocol version. It names their versions and says which
@@ -73,8 +73,8 @@ struct start_verdict {
   /// The number of the term to begin; nothing for a restart without --force. A forced start always begins a term above
   /// all known ones, so that the master's new changes cannot be confused with the changes that it gives up.
   std::optional<std::uint64_t> new_term_number;
-  /// The changes of other replicas that a start with --force gives up. Set whenever --force begins a new term, and
-  /// stored in `durable_meta::abandoned`.
+  /// The changes of other replicas that a start with --force gives up. Set whenever --force begins a new term in an
+  /// existing database, and stored in `durable_meta::abandoned`.
   std::optional<abandoned_history> abandoned{};
 
   /// The cause of the refusal, followed by the remedy for a failed promotion.
@@ -108,9 +108,10 @@ struct start_verdict {
                                         const std::vector<self_description>& others, const options& options);
 
 /// Returns why the running master `self` must step down, or nothing if it may continue. It must step down if `other`
-/// has a higher term, or is a master with the same term number. A master that is still starting or is read-only is
-/// ignored. If that master begins to serve, it announces itself immediately, and this check runs again. If one replica
-/// runs on a restored or cloned copy of the other's database, the rules of copy_checks.hpp apply instead.
+/// has a higher term, is a slave with more changes in the same term, or is a master with the same term number. Of two
+/// masters in the very same term, one continues if it `outranks_twin`. A master that is still starting or is read-only
+/// is ignored. If that master begins to serve, it announces itself immediately, and this check runs again. If one
+/// replica runs on a restored or cloned copy of the other's database, the rules of copy_checks.hpp apply instead.
 [[nodiscard]] std::optional<std::string> reason_to_step_down(const self_description& self,
                                                              const self_description& other);
 

@@ -105,7 +105,8 @@ struct shared_state {
   [[nodiscard]] replication::phase phase() const { return state_->phase(); }
   [[nodiscard]] std::optional<condition> state_condition() const { return state_->condition(); }
   [[nodiscard]] std::string text_of(const condition& value) const { return to_text(value, options.name); }
-  /// The role in which this replica starts if its database stores no overriding role (`appointment`).
+  /// The role that the configuration prescribes. With `options::keeps_role` it prescribes none, which counts as
+  /// `slave`. The role in which the replica starts may differ; see `role_at_start`.
   [[nodiscard]] replication::role configured_role() const noexcept {
     return options.keeps_role ? role::slave : options.role;
   }

@@ -8,7 +8,7 @@
 namespace muster::replication {
 
 /// Runs the master's steps of an `operations::switchover` (docs/internals/protocols/replication.md). It also begins a
-/// switchover if the master's disk is full.
+/// switchover if the master's disk is full, but only with an arbiter.
 ///
 ///     requested -> [confirming] -> draining -> resigning -> awaiting_successor
 class switchover_runner {

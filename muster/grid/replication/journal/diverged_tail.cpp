@@ -29,8 +29,8 @@ std::uint64_t checksum(byte_view content) {
 
 bool may_be_acknowledged(const diverged_tail& tail) noexcept {
   // Assume that any dropped change may have been acknowledged, because the stored `acknowledged` lags behind the
-  // replies to callers. Trust that value only after an automatic failover, which guarantees that the new master has
-  // every acknowledged change.
+  // replies to callers. Trust that value only if the arbiter listed the new master as in sync, which guarantees that it
+  // has every acknowledged change.
   return !tail.entries.empty() && (tail.master_term.origin() != term_origin::takeover ||
                                    tail.entries.front().number <= tail.old_history.acknowledged);
 }

@@ -40,14 +40,15 @@ class log_shipper {
   /// Updates the `replica_set` (the master and its active slaves) and sends it to the slaves. Called when this
   /// replica begins to serve as master, when its endpoints change, and when its active slaves change.
   void refresh_replica_set(instant now);
-  /// Sends each active slave a heartbeat now.
+  /// Sends a heartbeat now to each active slave that has no changes in flight.
   void ping_active(instant now);
   /// Returns whether each active slave has echoed this version of the replica set, or a later one. Sends the version to
   /// idle slaves that lack it. The master uses a new version as a nonce to recognize fresh answers, because slaves of
   /// all releases echo it.
   [[nodiscard]] bool await_echo(std::uint64_t version, instant now);
   [[nodiscard]] bool has_answered_ping(std::string_view name) const;
-  /// Ends the session of this slave, if it still has one, and makes it the master.
+  /// Ends the session of this slave, and tells it to become the master. Does nothing unless the slave is active and
+  /// holds every change.
   void appoint(std::string_view successor, const std::string& text);
   void close_all(refusal reason, const std::string& text);
   /// Closes all sessions, and removes the slaves from the `replica_set`.
@@ -67,7 +68,8 @@ class log_shipper {
   /// The slaves that the arbiter's record may list: those that are active, use an arbiter, and have all changes up to
   /// `needed`.
   [[nodiscard]] std::vector<listed_replica> listable_slaves(serial needed) const;
-  /// Whether the last request for a session from the slave with this name was refused.
+  /// Whether the slave with this name was refused, and has not been admitted since. The temporary refusals `not_master`
+  /// and `not_ready` do not count.
   [[nodiscard]] bool has_refused(const std::string& name) const { return reported_refusals_.contains(name); }
   /// The replicas that were recently refused as slaves, as a map from replica name to reason.
   [[nodiscard]] std::map<std::string, std::string> recent_refusals(instant now) const;

@@ -15,9 +15,9 @@
 
 namespace muster::replication {
 
-/// The stages of a slave's session, in order. `copying` is skipped if the master's log has all changes that the slave
-/// lacks. In the last two stages, callers wait for the slave: the master tells a caller that its change has succeeded
-/// only when the slave has acknowledged that change.
+/// The stages of a slave's session, in order. `copying` is skipped if the plan is `catch_up_plan::log`. In the last two
+/// stages, callers wait for the slave: the master tells a caller that its change has succeeded only when the slave has
+/// acknowledged that change.
 enum class session_stage : std::uint8_t {
   waiting,  ///< opened; the master sends nothing before the slave's first acknowledgement
   copying,  ///< the slave receives a snapshot

@@ -118,7 +118,7 @@ struct description {
 
 enum class open_purpose : std::uint8_t {
   follow,  ///< to be a slave of this master
-  copy,    ///< to copy one snapshot (--initdb-from-replica); any replica with data can send one
+  copy,    ///< to copy one snapshot (--initdb-from-replica, rejoin or resync); any replica with data can send one
 };
 
 /// Asks for a session.
@@ -254,8 +254,8 @@ struct rejoin {
 using message = std::variant<describe, description, open, refused, opened, append, appended, snapshot_chunk,
                              snapshot_received, closed, rejoin>;
 
-/// The sender that a handshake message claims to come from. Null for the other messages: they belong to a session that
-/// began with a handshake.
+/// The sender that a handshake message, an `opened` or a `rejoin` claims to come from. Null for the other messages:
+/// they belong to a session that began with a handshake.
 [[nodiscard]] const self_description* claimed_sender(const message& received);
 
 }  // namespace muster::replication

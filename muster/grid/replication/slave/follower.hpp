@@ -70,16 +70,17 @@ class follower {
   [[nodiscard]] std::optional<peer_id> master_peer() const {
     return session_ ? std::optional{session_->peer} : std::nullopt;
   }
-  /// Whether the slave has just started and should not serve yet; see `options::startup_catch_up_timeout`. Once false,
-  /// it stays false.
+  /// Whether the slave has just started and should not serve yet; see `options::startup_catch_up_timeout`. Each call of
+  /// `start` makes it true again, including the call after a failed claim to the master role.
   [[nodiscard]] bool is_catching_up_after_start() const noexcept { return startup_deadline_ != instant_never; }
   /// The replicas that answered the last search. Not set if that search found a master.
   [[nodiscard]] const std::optional<std::vector<self_description>>& replicas_without_master() const noexcept {
     return replicas_without_master_;
   }
   [[nodiscard]] std::optional<instant> search_end() const noexcept { return search_end_; }
-  /// Whether the master's process seems to have exited: it closed the last session, or the connection broke. A timeout
-  /// or a switchover does not count.
+  /// Whether the master's process seems to have exited: the connection broke, or the master closed the last session
+  /// with `session_unwanted` or `storage`. Other reasons, such as a timeout, a switchover or stepping down, do not
+  /// count.
   [[nodiscard]] bool has_seen_master_exit() const noexcept { return has_seen_master_exit_; }
   [[nodiscard]] bool is_writing() const noexcept {
     return shared_.is_saving_file || pending_write_ != write_kind::nothing;

@@ -26,7 +26,7 @@ struct table_statistics {
 
 struct database_report {
   std::uint64_t format = 0;
-  std::uint64_t commits = 0;  ///< the number of commits since the database was created
+  std::uint64_t commits = 0;  ///< the number of commits since the file was created or last rewritten
   std::uint64_t page_bytes = 0;
   std::uint64_t file_bytes = 0;
   std::uint64_t map_bytes = 0;
