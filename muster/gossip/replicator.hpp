@@ -36,7 +36,9 @@ struct origin_status {
   origin_id origin;
   gossip::version version;
   std::size_t registrations{0};
-  bool complete{true};  ///< false if registrations were left out because of a limit, or the count or checksum is wrong
+  /// False if registrations were left out because of a limit, if the count or checksum is wrong, or while a snapshot is
+  /// being installed.
+  bool complete{true};
 };
 
 /// Replicates the registrations of a cluster. Each node has one replicator. It does no I/O, and is not thread-safe.
@@ -59,6 +61,9 @@ struct origin_status {
 /// - an incarnation has no visible registrations if it is unknown, is still refused (see `forget`), or has a known
 ///   successor;
 /// - a local change is visible here immediately, and is sent with the next `poll_ready`.
+///
+/// The first two invariants hold fully only while `has_slices` is false. While it is true, a large snapshot may be
+/// partly installed, and some registrations of a dropped incarnation may still be visible.
 class replicator {
  public:
   /// Creates a replicator. `self` is this node, with a higher incarnation than any earlier run. `random` must outlive
@@ -85,7 +90,8 @@ class replicator {
   /// when the cluster no longer accepts the current incarnation. It also stops refusing the members that were passed to
   /// `forget`, because they may be alive: perhaps this node was the one that was partitioned from the rest. Fails with
   /// `invalid_argument` unless `next` exceeds both the current incarnation and every incarnation that a peer has
-  /// rejected. (`poll_ready` reports the highest rejected one in `ready::forgotten_self`.)
+  /// rejected. (`poll_ready` reports the highest rejected one in `ready::forgotten_self`.) If there are more than
+  /// `options::slice_registrations_max` registrations, the call moves only that many, and `do_slice` moves the rest.
   [[nodiscard]] result<void> reincarnate(incarnation next);
 
   // --- members, as reported by the driver ---

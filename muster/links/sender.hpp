@@ -51,7 +51,7 @@ class sender {
   [[nodiscard]] bool is_new_name(std::string_view name);
   void handle_ack(const acknowledgement& ack, instant now);
   /// Reports that the transport could not send the packet that `poll_packet` has just returned. A later `poll_packet`
-  /// returns that packet again.
+  /// returns that packet again if it has a body. A packet without a body, such as a probe, is not repeated.
   void handle_not_sent(const packet& refused) noexcept;
   /// Packets may have been lost, so the next tick probes the receiver, unless the sender is idle or is already probing.
   void handle_connection_lost() noexcept;

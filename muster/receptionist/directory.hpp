@@ -66,8 +66,9 @@ struct directory_update {
 /// The interface to the registrations of all nodes. The receptionist adds and removes local registrations, and hears
 /// about remote ones. The implementations are `local_directory` and `cluster_directory`.
 ///
-/// The receptionist calls the directory only from the receptionist's actor, one call at a time. That actor may run
-/// inside a user's `tell`, so an implementation must not block, or take a lock that the caller of `tell` may hold.
+/// `try_start` calls some functions, such as `is_same` and `gossip_interval`, on its caller's thread. Unless a function
+/// allows any thread, all other calls come from the receptionist's actor, one at a time. That actor may run inside a
+/// user's `tell`, so an implementation must not block, or take a lock that the caller of `tell` may hold.
 class directory {
  public:
   directory() = default;

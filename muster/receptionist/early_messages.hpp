@@ -21,7 +21,9 @@ namespace muster::receptionist {
 /// for one key or topic in order. Thread-safe.
 class early_messages : public std::enable_shared_from_this<early_messages> {
  public:
-  static constexpr std::size_t count_max = 10'000;  ///< the most buffered messages, over all routers and topics
+  /// The most messages that one `early_messages` buffers. A receptionist's group routers and topics share one such
+  /// object, but each path router has its own.
+  static constexpr std::size_t count_max = 10'000;
   static constexpr duration wait_max = std::chrono::seconds{5};
 
   /// The interface of a router or a topic whose messages are buffered. Its functions may be called on any thread.

@@ -34,8 +34,9 @@ class handle {
   [[nodiscard]] actor_ref<request> ref() const { return ref_; }
 
   /// Returns the actors that were registered under `key` when the receptionist finished its last batch of messages. The
-  /// call sends no message. Any thread may call it, and it never blocks. Once a `register_` has been answered with
-  /// `registered`, the listing includes the registered actor.
+  /// call sends no message, except that a guest's first lookup of a key subscribes to that key at the gateway. Any
+  /// thread may call it, and it never blocks. Once a `register_` has been answered with `registered`, the listing
+  /// includes the registered actor.
   template <typename T>
   [[nodiscard]] listing<T> lookup(const service_key<T>& key) const {
     const auto [rows, is_complete] = rows_of(key);

@@ -111,8 +111,8 @@ class router {
   /// yet, the ask waits for one until its timeout, and then fails with `unavailable`.
   ///
   /// The ask is retried with another actor only if the request is known not to have been delivered, so a request is
-  /// handled at most once. A retry overrides the strategy's choice only if the chosen actor is gone. So with `by_hash`,
-  /// a request never moves to another actor just because the chosen actor is busy.
+  /// handled at most once. A retry skips the actors that are gone. With `round_robin` or `random`, it also skips the
+  /// busy ones. With `by_hash`, a request never moves to another actor just because the chosen actor is busy.
   template <actor_kernel::askable Request>
   [[nodiscard]] auto ask(Request request, any_duration timeout = default_ask_timeout) const {
     actor_kernel::future_answer<actor_kernel::answer_type<Request>> answer;

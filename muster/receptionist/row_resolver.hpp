@@ -18,7 +18,7 @@ namespace muster::receptionist {
 /// Totals since the receptionist started.
 struct counters {
   std::uint64_t registered{0};              ///< new registrations of this node
-  std::uint64_t deregistered{0};            ///< removed registrations of this node, for any reason
+  std::uint64_t deregistered{0};            ///< local registrations removed, unless the node was forced out
   std::uint64_t refused{0};                 ///< registrations that were refused
   std::uint64_t subscriptions_rejected{0};  ///< `subscribe` requests that exceeded a limit on subscribers
   std::uint64_t listings_told{0};           ///< listings sent, in answer to `find` or to a subscriber

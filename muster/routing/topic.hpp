@@ -42,7 +42,8 @@ class topic {
   /// Sends the message to every node with subscribers, and returns the number of nodes to which it was sent. If a
   /// node's queue is full, that copy becomes a dead letter. A message without subscribers is not a dead letter. If this
   /// node is still gathering registrations, the nodes that it discovers later also get the message, but are not
-  /// counted.
+  /// counted. The message is buffered for those nodes, and becomes a dead letter if the buffer is full, if the
+  /// gathering takes more than 5 s, or if it ends with an incomplete listing that has no subscribers.
   std::size_t publish(const T& content) const {
     if (const auto count = try_publish_early(content)) return *count;
     std::size_t count = 0;

@@ -56,7 +56,7 @@ struct join_options {
   /// `only-from-origin`: accept a node's registrations only from that node, so that no member can forge the
   /// registrations of another. The default is true with TLS and false without.
   std::optional<bool> only_from_origin{};
-  /// All other node settings. Properties and the options above override them.
+  /// All other node settings. Properties and the other options override them, but seeds are added to `more.seeds`.
   options more{};
 
   /// Decodes messages from other nodes. The default decodes all message types that are registered in this process.

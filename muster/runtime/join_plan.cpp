@@ -248,7 +248,8 @@ result<void> complete_arbiter_settings(join_plan& plan, std::string_view set_nam
 
 /// Chooses the node's name: `name` if set, else the actor system's node name, else a generated "<host>-<suffix>". The
 /// actor system's node name is skipped if it still has its default, the system's name, which all copies of a program
-/// share. With TLS, the generated name is derived from the certificate's name.
+/// share. With TLS, the generated name is derived from the certificate's name. Without TLS, a guest's generated name
+/// is only the host, because the guest's actor adds a suffix of its own.
 result<std::string> choose_node_name(std::string name, bool is_guest, const config::property_map* tls,
                                      const joining_process& process) {
   auto stem = tls != nullptr ? net::own_certificate_name(*tls) : std::string{};
