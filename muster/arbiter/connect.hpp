@@ -26,7 +26,8 @@ namespace muster::arbiter {
 [[nodiscard]] result<std::unique_ptr<port>> connect(const options& settings,
                                                     any_duration lease = std::chrono::seconds{10});
 
-/// The URLs that `connect` would call, which may come from the environment. Empty if it would fail.
+/// The URLs that `connect` would call, which may come from the environment. Empty if the options are invalid. Unlike
+/// `connect`, this function does not check the TLS files.
 [[nodiscard]] std::vector<std::string> endpoints_of(const options& settings);
 
 }  // namespace muster::arbiter

@@ -93,8 +93,9 @@ class agent {
   /// the agent has lost it.
   ///
   /// The default address is the agent's. The default id is `NAME-HOST-PORT`, where HOST is the given address or this
-  /// machine's name. If this process has already offered that id, `instance` replaces the earlier one, and both handles
-  /// keep it registered. Throws `refused` for an invalid instance, or a `ttl` that is not from 1 s to 24 h.
+  /// machine's name. If this process has already offered that id with the same `agent_options`, `instance` replaces the
+  /// earlier one, and both handles keep it registered. Throws `refused` for an invalid instance, or a `ttl` that is not
+  /// from 1 s to 24 h.
   registration offer(service_instance instance, any_duration ttl = std::chrono::seconds{10}) const;
 
   /// Watches the service `name`. `on_change` runs on the watch's thread each time `lookup` has a new result. A slow

@@ -46,8 +46,8 @@ class renewer {
   std::jthread thread_;  ///< declared last, so that it is joined before the other members are destroyed
 };
 
-/// Returns this process's renewer for the offer's id, and creates it if necessary. Two renewers for one id would
-/// overwrite each other's registration.
+/// Returns this process's renewer for the offer's id and the link's `identity`, and creates it if necessary. Two
+/// renewers for one id would overwrite each other's registration.
 [[nodiscard]] std::shared_ptr<renewer> keep_registered(const std::shared_ptr<const agent_link>& link, ttl_offer offer);
 
 }  // namespace muster::client

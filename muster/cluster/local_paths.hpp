@@ -19,8 +19,8 @@ namespace muster::cluster {
 /// - A watch of "?/user/worker" ("?" is `answer_prefix`) tells a router when a `path_answer` becomes outdated. It names
 ///   the incarnation in that answer, which may be `no_actor`. It ends when `answer("/user/worker")` returns another.
 ///
-/// Both kinds count towards `options::watches_per_node_max`, so this object's size is bounded. Only the cluster node's
-/// actor may use this class. Internal to this folder.
+/// Both kinds count towards `options::watches_per_node_max`, so this object's size is bounded. Only the actor that owns
+/// the enclosing `exchange` may use this object. Internal to this folder.
 class local_paths {
  public:
   /// `recheck` is called, on any thread, when a watch of a path may have ended. It must make the node call `take_ended`

@@ -84,7 +84,8 @@ class node {
 
   /// Runs a function inside the node's actor, where it may read, change and observe registrations. The function must
   /// not block. The future holds any exception from the function (which is also logged), or a `refused` exception if
-  /// the node has ended. You may ignore the future; never wait for it inside an actor.
+  /// the node has ended. It fails with `broken_promise` if the node ends while the function is still queued. You may
+  /// ignore the future; never wait for it inside an actor.
   std::future<void> post(std::function<void(registrations&)> callback) const;
   /// Runs a function inside the node's actor, with read access to the `node_core`. On a guest, which has no core, the
   /// future fails.

@@ -230,8 +230,8 @@ void node_core::handle_drain(instant now, bool has_guests) {
   }
   // Before it leaves, this node waits for messages that peers may still send to its actors. Peers find these actors
   // through registrations, or through path routers. A peer's router for "/user/worker" shows up here as a watch of the
-  // path "?/user/worker" ("?" is `answer_prefix`). With neither registrations nor such watches, the node waits only for
-  // its own last messages to arrive.
+  // path "?/user/worker" ("?" is `answer_prefix`). Without registrations, guests and such watches, the node waits only
+  // for its own last messages to arrive.
   const bool has_registrations = !peers_.empty() && gossip_->own_registration_count() > 0;
   const bool can_be_found = has_registrations || has_guests || actors_.is_prefix_watched(answer_prefix);
   drain_.emplace(options_.drain_quiet, options_.drain_timeout, now, can_be_found ? now : last_sent_);

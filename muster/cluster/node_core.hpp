@@ -81,7 +81,8 @@ class node_core {
 
   /// Prepares a leave. The node rejects new registrations, and the driver withdraws the existing ones. The node sets
   /// `ready::is_drain_over` when the peers have confirmed the withdrawal and there has been no traffic for
-  /// `options::drain_quiet`, or at the latest after `options::drain_timeout`. See `drain_period`.
+  /// `options::drain_quiet`, or at the latest after `options::drain_timeout`. See `drain_period`. A node that is still
+  /// joining also waits until `gathering::calls_seeds_until`, even beyond that timeout.
   ///
   /// The quiet time normally starts with this call, because peers may still send to actors that they have found. But a
   /// node without registrations, guests or remote path routers expects no messages, and waits only for its own to

@@ -40,8 +40,8 @@ struct options {
   std::vector<std::string> roles{};
 
   /// The timing and limits of the membership protocol. The node overwrites the fields `name`, `incarnation`, `address`,
-  /// `cluster`, `seeds`, `meta`, `invited_by`, `may_be_seed` and `has_just_started`; when it joins again, also
-  /// `former_size`.
+  /// `cluster`, `seeds`, `configured_seeds`, `meta`, `invited_by`, `may_be_seed`, `may_form_cluster` and
+  /// `has_just_started`; when it joins again, also `former_size`.
   membership::options membership;
   /// The timing and limits of the gossip protocol. Gossip refuses a removed node for `gossip.forgotten_horizon`. The
   /// node lowers that time if it exceeds `membership.removed_horizon`, so that gossip does not refuse a node that
@@ -68,7 +68,7 @@ struct options {
   /// A watched actor counts as terminated if its node stays unknown for this long.
   duration unknown_node_timeout{std::chrono::seconds{10}};
   /// Before leaving, a node withdraws its registrations and keeps running until no message has been sent or received
-  /// for `drain_quiet`, but at most for `drain_timeout`. With a `drain_timeout` of 0, the node leaves immediately.
+  /// for `drain_quiet`, but at most for `drain_timeout`. With a `drain_timeout` of 0, the node skips this wait.
   duration drain_quiet{std::chrono::milliseconds{200}};
   duration drain_timeout{std::chrono::seconds{2}};
   /// After this node rejoins with a new incarnation, it keeps the members that it knew. Each of them becomes

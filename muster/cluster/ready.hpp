@@ -87,7 +87,8 @@ struct link_traffic {
   std::uint64_t undelivered{0};
   bool is_sending{false};    ///< some sent messages may not be acknowledged yet
   bool is_receiving{false};  ///< a part of a large message has arrived
-  // These flags cover only users' messages, and exclude answers to asks.
+  // These flags exclude answers to asks and link notices. The two flags for received messages cover only users'
+  // messages, whereas the library's own one-way messages can set `has_sent_tell` too.
   bool has_sent_tell{false};
   bool has_received_tell{false};
   bool has_received_request{false};

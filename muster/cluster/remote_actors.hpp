@@ -23,8 +23,8 @@
 namespace muster::cluster {
 
 /// Handles the watches between local and remote actors, and finds out which peers support links. For peers that do not,
-/// it also carries messages and stop requests. It is a part of `node_core`, which reports member changes to it.
-/// Internal to this folder.
+/// it also carries messages and stop requests. Its owner, a `node_core` or a `guests::tunnel_actor`, reports changes of
+/// the peers to it. Internal to this folder.
 ///
 /// Messages are sent once. Watch requests, and notices that a watched actor has ended, are resent until the other node
 /// confirms them. So both nodes eventually agree on the watches, even if frames are lost or a link is given up. Each
@@ -113,7 +113,8 @@ class remote_actors {
 
   [[nodiscard]] effects take_effects() { return std::exchange(out_, {}); }
   [[nodiscard]] message_counters counters() const;
-  /// Whether the actors of this node and of `node` have exchanged a message or a watch.
+  /// Whether this node keeps message and watch state for `node`. A link offer in either direction creates that state
+  /// too, so the two nodes' actors may not have exchanged anything.
   [[nodiscard]] bool has_conversation(const actor_node& node) const { return conversations_.contains(node); }
   /// The number of remote actors that this node watches.
   [[nodiscard]] std::size_t watch_count() const;

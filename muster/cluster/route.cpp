@@ -22,7 +22,7 @@ constexpr std::size_t small_gossip_bytes = 1024;
 /// A message up to this size is encoded with one allocation.
 constexpr std::size_t small_message_bytes = 128;
 
-/// Added to the size of each queued *urgent input* (a membership frame or a broken connection), so that empty inputs
+/// Added to the size of each queued *urgent input* (a membership frame or a connection event), so that empty inputs
 /// count towards the queue's byte limit too.
 constexpr std::size_t urgent_overhead_bytes = sizeof(node_input::urgent);
 /// Added to the size of each frame in the mailbox, so that empty frames count towards the byte limit too.
@@ -176,7 +176,7 @@ void route::finish_sending(std::function<void()> on_done) {
 // --- input ---
 
 bool node_state::tell_urgent(node_input::urgent&& input, std::size_t size_bytes) {
-  // Urgent inputs (membership frames and broken connections) have an eighth of `arrived_bytes_max` to themselves. So a
+  // Urgent inputs (membership frames and connection events) have an eighth of `arrived_bytes_max` to themselves. So a
   // node that is flooded with other frames still answers pings, and is not declared dead. An empty queue accepts any
   // input, because a membership frame may exceed that eighth.
   const std::size_t limit = arrived_bytes_max / 8;

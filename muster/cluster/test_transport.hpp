@@ -163,7 +163,8 @@ class memory_network {
   using line = std::tuple<std::string, std::string, channel>;
   using byte_counts = std::map<std::pair<std::string, channel>, std::size_t>;
 
-  /// A frame on its way, or a report that a connection to `from` was lost or refused. A report has `on_arrival` set.
+  /// A frame on its way, or a report that a connection to `from` was accepted, lost or refused. A report has
+  /// `on_arrival` set.
   struct flight {
     std::string from{};
     std::string deliver_to{};  // empty in a report

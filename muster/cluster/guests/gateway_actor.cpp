@@ -11,8 +11,9 @@ namespace muster::cluster::guests {
 namespace {
 
 constexpr duration sweep_interval = std::chrono::seconds{1};
-/// The maximum number of registrations or keys in one message to a guest. This many items of the maximum size fit into
-/// a frame, even at the lowest allowed frame limit.
+/// The maximum number of registrations or keys in one message to a guest. With the default gossip limits, this many
+/// items of the maximum size fit into 64 KiB. A guest accepts that much whatever its `frame_bytes_max` is; see
+/// `incoming_frame_bytes_max`.
 constexpr std::size_t items_per_notice = 16;
 
 row to_row(const gossip::origin_id& origin, const gossip::entry& entry) {
