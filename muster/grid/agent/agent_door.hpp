@@ -18,8 +18,8 @@ class agent_front_end {
   struct replica_front_end {
     /// Hands a request to the replica. The caller has already rejected cross-origin requests (`api::screen`).
     std::function<void(const std::shared_ptr<os::http_exchange>&, const api::credentials&)> take{};
-    std::function<bool()> has_lost_database{};  ///< while true, the agent does not use its own replica
-    std::function<bool()> knows_services{};     ///< after a reload, requests wait a few seconds for this to become true
+    std::function<bool()> has_lost_database{};  ///< while true, this replica gets only `is_from_root` requests
+    std::function<bool()> knows_services{};     ///< after a reload, requests wait up to 16 s for this to become true
     std::function<bool()> is_empty{};           ///< the replica has no data, so the agent prefers another replica
     std::function<bool(const os::http_request&, const api::credentials&)> is_from_root{};
     std::string token_file{};  ///< the first token's file, which answers point out to local callers without a token

@@ -25,7 +25,8 @@ namespace muster::agent_runtime {
 
 /// Runs the core, `agents::agent`, on a strand, and connects it to the disk, to the checker and to the node's sessions.
 /// Any thread may call it, and only `open`, `announce_shutdown` and `stop` block. Callbacks run on the strand, or in
-/// the caller's thread if the strand is overloaded or has stopped. They must not block.
+/// the caller's thread if the request is rejected at once, for example because the strand is overloaded or has stopped.
+/// They must not block.
 class agent_driver {
  public:
   using edit_done = std::function<void(const result<void>&)>;

@@ -10,8 +10,8 @@
 namespace muster::agent_runtime {
 namespace {
 
-/// The pause after a save is proportional to the file's size. That limits each agent to less than 1 GB of writes a day,
-/// even if the grid changes all the time.
+/// The pause after a save is proportional to the file's size, up to `save_pause_max`. For a file of up to 3 MB, that
+/// limits the regular saves to less than 1 GB a day, even if the grid changes all the time.
 constexpr duration pause_per_saved_byte = std::chrono::microseconds{100};
 constexpr duration save_pause_max = std::chrono::minutes{5};
 

@@ -19,8 +19,9 @@ class answer_table {
   answer_table(const answer_table&) = delete;
   answer_table& operator=(const answer_table&) = delete;
 
-  /// Caches an answer. An exception, or a reply with the null proxy or an empty list, removes the earlier answer.
-  /// Requests with different contexts count as different, because a filter may read the context.
+  /// Caches an answer. A user exception, or a reply with the null proxy or an empty list, removes the earlier answer.
+  /// Other failures are ignored. Requests with different contexts count as different, because a filter may read the
+  /// context.
   void note(const ice_request& request, const ice_answer& answer);
   void clear();
   /// Returns the cached reply (an Ice encapsulation) for the request, or null.

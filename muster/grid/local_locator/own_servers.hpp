@@ -34,8 +34,8 @@ class own_servers {
         slow_work_{slow_work},
         log_{log} {}
 
-  /// Answers `findAdapterById`. Calls `otherwise` unless a server of this node has the adapter, or is a member of the
-  /// group.
+  /// Answers `findAdapterById`. Calls `otherwise` unless an enabled server of this node has an active adapter with this
+  /// id or in this replica group. If there is none, `search::with_activation` first tries to start an on-demand server.
   void locate(const call_pointer& call, search how, const std::function<void()>& otherwise);
   /// Handles the operations of `LocatorRegistry`. Calls `otherwise` if a replica must handle the registration.
   void take_registration(const call_pointer& call, const std::function<void()>& otherwise);

@@ -21,7 +21,7 @@ class server {
   struct options {
     config::host_and_port wanted{};
     std::string instance_name{};
-    std::filesystem::path directory{};  ///< for the files `locator-port` and `locator-answers`
+    std::filesystem::path directory{};  ///< for `locator-port`, `locator-answers` and `locator-objects`
     bool checks_callers{false};         ///< verify which process registers an adapter; set if the grid uses TLS
     std::function<std::shared_ptr<const grid_node::grid_view>()> grid{};  ///< any thread may call it
   };

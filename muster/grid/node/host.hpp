@@ -14,7 +14,7 @@
 
 /// The *host* is the node's interface to the files and processes of its machine. This file has the actions that the
 /// node requests and the events that the host reports. For each server, the host performs the actions in order and
-/// reports the events in order.
+/// reports the events in order. The exception is `check_spawn`, which runs concurrently with the other actions.
 ///
 /// A server consists of the process that the node started and all its descendants. One of them is *the server's
 /// process*: the one that has registered. If none has registered, it is the node's child, or a descendant if the child
@@ -72,7 +72,9 @@ struct check_spawn {
 };
 
 enum class signal_scope : std::uint8_t {
-  server,  ///< only the server's main process, if any; SIGKILL still goes to all its processes
+  /// Only the server's main process, if any. All its processes get the signal if it is SIGKILL, or if the main process
+  /// is only a guess, because the node's child has exited and no process has registered.
+  server,
   /// The processes that outlive the server's main process, except a running start script and the processes that it has
   /// started since the server registered.
   helpers,
@@ -119,7 +121,7 @@ struct action_done {
   std::uint64_t ticket{0};
   std::optional<error> failure{};
   std::int32_t pid{0};    ///< the server's main process; set in the results of `spawn_process` and `note_registration`
-  start_facts start{};    ///< set only in the result of `spawn_process`
+  start_facts start{};    ///< the facts of the server's last start; set in the same results as `pid`
   std::string warning{};  ///< after `spawn_process`: a likely mistake in the environment file
 };
 

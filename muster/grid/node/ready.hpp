@@ -63,7 +63,8 @@ struct read_error_output {
   std::uint64_t not_before{0};  ///< ignore output before this position (`start_facts::error_offset`)
 };
 
-/// A call that the driver makes for a server. The driver answers each call with one `call_done`, within a bounded time.
+/// A call that the driver makes for a server. The driver answers each call with one `call_done`. A hanging disk can
+/// delay that answer without limit if the call is `read_error_output`, or if `changes_process` is true.
 struct remote_call {
   std::string server;
   std::uint64_t ticket{0};
@@ -110,7 +111,8 @@ struct outgoing {
   node_protocol::to_replica message;
 };
 
-/// The effects that one call of `node::poll_ready` returns. The driver performs them in the order of the members.
+/// The effects that one call of `node::poll_ready` returns. The driver performs the members from `revoked` to
+/// `new_links` in the order of their declaration.
 struct ready {
   /// Set when the revocations have changed. The driver closes and rejects connections with these certificates.
   std::optional<trust::revocations> revoked;

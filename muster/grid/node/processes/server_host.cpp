@@ -72,7 +72,7 @@ result<void> check_fixed_port(const descriptor::server_plan& plan) {
 }  // namespace
 
 /// The implementation of `server_host`. All work for a server, including the report that its process has exited, is a
-/// job in that server's queue. This keeps the events of each server in order.
+/// job in that server's queue. This keeps the events of each server in order. Only preflight checks use another queue.
 class server_host::parts {
  public:
   parts(node_directory node, const std::string& output, const options& settings, callbacks handlers)

@@ -15,8 +15,8 @@
 namespace muster::os {
 
 /// Performs the actions that a node daemon requests, such as installing or starting a server. The host owns the node's
-/// data directory and the processes of its servers. An idle host has two threads, and two more if it limits output. Any
-/// thread may call the host.
+/// data directory and the processes of its servers. An idle host has two threads, plus one if it limits the size of
+/// output files, and one if it deletes the output of removed servers. Any thread may call the host.
 class server_host {
  public:
   struct options {
@@ -33,7 +33,8 @@ class server_host {
   };
 
   /// The functions through which `server_host` reports results and events, on its own threads. Calls about one server
-  /// never overlap, but calls about different servers may. A callback must not block.
+  /// never overlap, except for the result of `check_spawn`. Calls about different servers may overlap. A callback must
+  /// not block.
   struct callbacks {
     std::function<void(grid_node::action_done)> done;
     /// Reports that a server's process has exited. For a server in `found_servers`, it may be called before `open`

@@ -28,9 +28,9 @@ struct server_condition {
   server_fault fault{server_fault::none};
   server_failure last_failure{};
   std::string install_failure{};
-  std::string check_failure{};  ///< empty while the server passes its `Muster.Check`, or has none
+  std::string check_failure{};  ///< empty while the server passes its health check, or has none
   bool is_withdrawn{false};     ///< only a last resort for its replica groups; see `withdraw_server`
-  bool awaits_check{false};     ///< the server has a `Muster.Check`, and this process has not passed it yet
+  bool awaits_check{false};     ///< this process has yet to pass its `Muster.Check`, or an implied port check
 
   friend bool operator==(const server_condition&, const server_condition&) = default;
 };
