@@ -18,8 +18,8 @@ enum class startability : std::uint8_t {
   startable,  ///< its server starts on demand
   starting,   ///< its server is being activated
   awaited,    ///< its node is expected to connect and report its servers soon
-  /// The adapter is tried only if no other is active. Either its server is stopping, is slow to start or has just
-  /// failed to start, or its node misses pings or has not reported the server.
+  /// The adapter is tried only if no other is active. Either its server is stopping, is withdrawn, is slow to start or
+  /// has just failed to start, or its node misses pings or has not reported the server.
   last_resort,
   /// It cannot become active: its node is down, or its server is disabled, or the server does not start on demand, or
   /// the server already runs without this adapter.

@@ -52,9 +52,9 @@ void apply_preference(Members& members, const member_preference& preference) {
 }
 
 /// Selects the members for one locate request. Applies the group's load-balancing policy to the members that are active
-/// or may become active, and takes the first active ones. Members whose node has missed several pings, or with
-/// `startability::last_resort`, are used only if no other is active. If `counters` is null or full, round robin begins
-/// at a random member.
+/// or may become active, and takes the first active ones. Members that are failing (`activity::is_failing`), whose node
+/// has missed several pings, or that have `startability::last_resort`, are used only if no other is active. If
+/// `counters` is null or full, round robin begins at a random member.
 [[nodiscard]] selection select_members(const catalog::replica_group& group, const activity& activity,
                                        encoding requested, round_robin_counters* counters, prng& random,
                                        const member_preference& preference);

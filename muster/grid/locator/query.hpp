@@ -37,8 +37,9 @@ inline constexpr std::size_t ordered_objects_max = 10'000;
 /// `Admin::getObjectInfosByType` (see `list_objects_of_type` in listing.hpp).
 [[nodiscard]] std::vector<byte_view> find_all_objects_of_type(const view& current, std::string_view type);
 
-/// Resolves a well-known proxy to its registered proxy, and returns any other proxy unchanged. The result's
-/// `adapter_id` may name a group.
+/// If `proxy` has no adapter id, returns the proxy that is registered for its identity, even if `proxy` has endpoints.
+/// Returns `proxy` unchanged if it is null, has an adapter id, or has an unknown identity. The result's `adapter_id`
+/// may name a group.
 [[nodiscard]] catalog::proxy_view with_adapter_id(const view& current, const catalog::proxy_view& proxy);
 
 /// For the proxy of a replicated object: one indirect proxy for each member of its replica group, with the member's

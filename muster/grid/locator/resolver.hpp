@@ -16,7 +16,8 @@
 
 namespace muster::locator {
 
-/// The answer to a locate request. Clients retry after the status `unavailable`, but report `unknown` as an error.
+/// The answer to a locate request. An Ice client reports the status `unavailable` as `NoEndpointException`, and
+/// `unknown` as `NotRegisteredException`.
 struct locate_result {
   enum class status_code : std::uint8_t {
     found,        ///< reply with `proxy`

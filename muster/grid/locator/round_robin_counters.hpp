@@ -27,7 +27,8 @@ class round_robin_counters {
 
   round_robin_counters();
 
-  /// Returns the group's last choice, claiming a slot for the group if necessary. Returns null if no slot is free.
+  /// Returns the group's last choice, claiming a slot for the group if necessary. Returns null if other groups hold all
+  /// the slots that this group probes, even if the table has free slots elsewhere.
   [[nodiscard]] std::atomic<round_robin_turn>* last_turn_of(std::string_view group) noexcept;
 
  private:

@@ -37,8 +37,9 @@ struct builtin_object {
 ///     AdminSessionManager[-<replica>], AdminSSLSessionManager[-<replica>], RegistryUserAccountMapper[-<replica>]
 ///                                             of each replica, where configured; only slaves have the suffix
 ///
-/// While no master is active, `Registry` keeps the last master's endpoints but is not listed. It must still exist,
-/// because icegridadmin falls back to a slave only if it finds `Registry` and then cannot reach it.
+/// The master's objects that would have the suffix on a slave can also be found with that suffix, but are not listed
+/// under it. While no master is active, `Registry` keeps the last master's endpoints but is not listed. It must still
+/// exist, because icegridadmin falls back to a slave only if it finds `Registry` and then cannot reach it.
 class well_known {
  public:
   well_known() = default;

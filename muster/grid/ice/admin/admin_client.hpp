@@ -14,13 +14,16 @@
 namespace muster::ice {
 
 /// The client's end of an administrative session with a registry, Muster's or IceGrid's. The destructor ends the
-/// session. All calls block, each with a timeout, so do not make them on a thread that must stay responsive.
+/// session. All calls block, so do not make them on a thread that must stay responsive. Each has a timeout, except as
+/// described at `waiting`.
 ///
 /// Errors: `not_found` (no such application), `conflict` (the registry refuses; the error's message says why),
 /// `locked` (another session holds the update lock), `permission_denied`, and `outcome_unknown` (the change may or may
 /// not be stored). `to_error` converts all other Ice exceptions.
 class admin_client {
  public:
+  /// Chooses the replica at which to log in. If `IceGridAdmin.Replica` is set, `for_writing` and `for_reading` use only
+  /// that replica instead.
   enum class purpose {
     for_writing,    ///< connects only to the master
     for_reading,    ///< prefers the master, and otherwise uses the replica behind the default locator

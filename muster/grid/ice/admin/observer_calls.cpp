@@ -13,7 +13,8 @@
 namespace muster::ice {
 namespace {
 
-/// Converts Muster's records to the arguments of observer operations. Lists are sorted by name, as in Ice 3.7.
+/// Converts Muster's records to the arguments of observer operations. Lists are sorted by name, as in Ice 3.7, except
+/// for the servers and adapters within a node.
 struct observer_parameters {
   Ice::CommunicatorPtr communicator;
 

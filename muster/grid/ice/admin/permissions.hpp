@@ -47,7 +47,8 @@ class ssl_permissions_verifier {
 };
 
 /// The verifier for each kind of session. If one is null, sessions of that kind are denied with a message that names
-/// the property for configuring the verifier.
+/// the property for configuring the verifier. The exception is `admin`: if it is null and the grid has tokens, a token
+/// with the right `admin` is accepted as the password.
 struct permissions_verifiers {
   std::shared_ptr<permissions_verifier> client;
   std::shared_ptr<ssl_permissions_verifier> client_ssl;

@@ -12,10 +12,10 @@
 
 namespace muster::ice {
 
-/// Adds a registry's defaults to `properties`, and overrides the values that the registry depends on. Each adapter gets
-/// one dispatch thread, because dispatch never blocks and Ice 3.7 is slower with more threads. The timeouts for idle
-/// connections and for closing a connection are those of `icegridregistry` 3.7. Adapter ids are removed, because a
-/// registry does not register its adapters with another registry.
+/// Adds a registry's defaults to `properties`, and overrides the values that the registry depends on. By default each
+/// adapter gets one dispatch thread, because dispatch never blocks and Ice 3.7 is slower with more threads. Idle
+/// connections are closed as in `icegridregistry` 3.7. Closing a connection times out after 2 s by default. Adapter ids
+/// are removed, because a registry does not register its adapters with another registry.
 [[nodiscard]] config::property_map with_registry_defaults(const config::registry_settings& settings,
                                                           config::property_map properties);
 

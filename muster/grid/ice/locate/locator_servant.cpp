@@ -195,9 +195,9 @@ void locator_servant::answer_after_activation(waiting_request request, locator::
   auto on_done = [this, request = std::move(request)](const deployment::request_outcome& outcome) {
     const auto state = service_.current();
     const auto lookup = find_again(request, state->client_view());
-    // `await_active` fails if this replica is stopping or has too many requests. Answer with an exception, because Ice
-    // on the client retries after an exception, but not after a null proxy. A stopping replica has already closed its
-    // endpoints, so the retry goes to another replica.
+    // `await_active` fails if this replica is stopping or has too many requests. Answer with an exception, because a
+    // null proxy would say that the adapter cannot become active. Ice on the client then retries. A stopping replica
+    // has already closed its endpoints, so the retry goes to another replica.
     outcome || lookup.is_found() ? answer_later(request, lookup)
                                  : fail_dispatch(*request.incoming, outcome.error().cause);
   };

@@ -34,8 +34,9 @@ class locator_servant final : public byte_servant {
                   registry_filters& filters, locator_servant_options options);
 
   /// Dispatches `findAdapterById` through the Ice internals that generated skeletons use. If the request must wait for
-  /// a filter or for a server to start, returns false and answers later. All other requests are answered synchronously,
-  /// because Ice's asynchronous base classes would cost every request several allocations.
+  /// a filter, for a server to start, or for IceGrid during a migration, returns false and answers later. All other
+  /// requests are answered synchronously, because Ice's asynchronous base classes would cost every request several
+  /// allocations.
   bool _iceDispatch(IceInternal::Incoming& incoming, const Ice::Current& current) override;
 
  protected:

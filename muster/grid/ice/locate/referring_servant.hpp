@@ -12,7 +12,8 @@ namespace muster::ice {
 /// Wraps the locator or the query servant, so that a stale replica never answers "not found". While this replica is
 /// stale, it forwards lookups to a replica with newer data. If there is none, or it does not answer, `servant` answers.
 /// If `servant` finds nothing, the request fails and its connection closes, so that the client's retry can reach
-/// another replica.
+/// another replica. The exception is a lookup of one of the registry's own objects, which may still be answered with
+/// "not found".
 [[nodiscard]] std::shared_ptr<Ice::Object> with_referrals(std::shared_ptr<Ice::Object> servant,
                                                           registry::service& service, std::string replica_name);
 

@@ -147,7 +147,8 @@ class registry_host final : public registry::listener {
   /// it.
   Ice::ObjectAdapterPtr founding_;
 
-  // Guards the adapters, which `close` reads while the background thread makes them. No other lock is taken under it.
+  // Guards the adapters, which `close` reads while the background thread makes them. No other lock of this program is
+  // taken under it, but calls to Ice's adapters take Ice's locks.
   mutable std::mutex mutex_;
   bool is_closed_{false};
   Ice::ObjectAdapterPtr client_;

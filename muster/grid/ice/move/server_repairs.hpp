@@ -12,8 +12,9 @@ namespace muster::ice {
 /// restored. For example, IceGrid disables an `always` server that fails to start, which then looks as if an operator
 /// had disabled it. The lists are stored beside the master's database, in the file `icegrid-repairs`.
 struct server_repairs {
-  /// Servers that IceGrid may disable because they started while their registration could not reach it. A server stays
-  /// in this list until it has been seen running, or has been enabled once.
+  /// Servers that IceGrid may disable because they started while their registration could not reach it. `carry_out`
+  /// removes a server once it has seen it running, or has enabled it. `import_keeper` also removes a server that a
+  /// Muster node reports, and an enabled server whose activation mode is not `always` once registrations work.
   std::vector<std::string> may_be_disabled{};
   /// Disabled servers that may have to be disabled again, because an icegridnode forgets their state if it restarts.
   std::vector<std::string> forgotten{};

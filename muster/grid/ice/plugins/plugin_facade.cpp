@@ -23,7 +23,8 @@ T value_or_throw(registry::admin_result<T> outcome) {
   return *std::move(outcome);
 }
 
-/// Describes a node from its last report, which is at most a second old. Blocks only if the node is about to connect.
+/// Describes a node from its last report, which is about a second old at most while the node responds. Blocks only if
+/// the node is about to connect.
 registry::node_description describe_node(const session_host& host, const std::string& name) {
   const auto answer = std::make_shared<std::promise<registry::admin_result<registry::node_description>>>();
   host.administration().describe_node(name, [answer](const auto& outcome) { answer->set_value(outcome); });

@@ -24,8 +24,9 @@ class replica_transport::discovery_round : public std::enable_shared_from_this<d
 
   void start(const std::vector<replication::replica_info>& known_replicas);
 
-  /// Passes a replica's answer to the service. If the answer comes from another grid, to which this replica's
-  /// configuration does not point, it is dropped and the addresses that led there are forgotten.
+  /// Passes a replica's answer to the service, unless `replication::judge_answer` rejects it because it comes from
+  /// another grid. At the end of the round, `forget_strangers` forgets the recorded replicas whose addresses led to
+  /// such a grid, except those that the configuration also names.
   void handle_answer(const pending_question& asked, replica_link& link, const replication::description& answer);
   /// Records that the peer rejects this replica's certificate, or that this replica rejects the peer's.
   void handle_rejection(const pending_question& asked, const std::string& reason);
