@@ -17,7 +17,7 @@ namespace muster::membership {
 
 /// The state that a `claim` reports for an incarnation (one run of a member). Of two conflicting claims, the one with
 /// the higher `claim::counter` wins. At equal counters, the state that is listed later here wins. `left` and `removed`
-/// are final and always win.
+/// are final and win at any counter, except that `removed` in a peer's table does not remove a reachable member.
 enum class claim_state : std::uint8_t { alive, suspect, unreachable, left, removed };
 
 [[nodiscard]] std::string_view to_string(claim_state value) noexcept;
@@ -42,6 +42,7 @@ struct claim {
 
 /// The sender and the intended receiver. `to` keeps a restarted process from answering messages meant for its previous
 /// run. `to` is zero in a `hello` with the purpose `join` or `compare`, which any process at the address may answer.
+/// It is also zero in the leave notice that a leaving process sends to the non-members that it has contacted.
 struct header {
   std::string_view name;
   membership::incarnation incarnation;
@@ -66,7 +67,7 @@ struct introduction {
   friend bool operator==(const introduction& left, const introduction& right) noexcept;
 };
 
-// --- Accepted from members only. Each of these messages ends with gossiped claims (`message::news`). ---
+// --- Accepted from members only, except for a sender's own leave notice. Each ends with `message::news`. ---
 
 /// A direct probe, answered by `ack`.
 struct ping {
@@ -100,7 +101,7 @@ struct gossip {
   friend bool operator==(const gossip&, const gossip&) = default;
 };
 
-// --- The only messages accepted from non-members: joining, comparing tables, removal notices. ---
+// --- Also accepted from non-members: joining, comparing tables, removal notices. ---
 
 enum class hello_purpose : std::uint8_t {
   introduce,  ///< probes a member that may not know the sender yet; answered by `ack`
@@ -108,8 +109,9 @@ enum class hello_purpose : std::uint8_t {
   compare,    ///< starts a comparison of member tables; answered by `digest`
 };
 
-/// Part of a `hello` to the last known address of an unreachable or removed member, rather than to a seed. Another
-/// cluster may use that address by now, so these keys let the receiver check that it belongs to the sender's cluster.
+/// Part of a `hello` to the last known address of an unreachable or removed member, or to a seed that was added for a
+/// rejoin. Another cluster may use that address by now, so these keys let the receiver check that it belongs to the
+/// sender's cluster.
 struct search {
   std::uint64_t lost_key{0};           ///< the `identity_key` of the member being sought, or 0
   std::uint64_t lost_name{0};          ///< hash of the sought member's name (`identity_key` with incarnation 0), or 0

@@ -75,7 +75,8 @@ struct options {
   /// The time between gossip rounds while there are changes to spread.
   duration gossip_interval{std::chrono::milliseconds{100}};
   std::size_t gossip_fanout{3};
-  std::size_t retransmit_factor{4};  ///< SWIM's lambda: a member gossips each change lambda * log10(members + 1) times.
+  /// SWIM's lambda: a member gossips each change lambda * ceil(log10(members + 1)) times.
+  std::size_t retransmit_factor{4};
   /// How often a process compares its table of members with that of a random member.
   duration sync_interval{std::chrono::seconds{10}};
   /// The time between attempts to contact unreachable members, removed members and seeds that are not members.

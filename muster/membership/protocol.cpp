@@ -225,7 +225,7 @@ void participant::protocol::send(const member_ptr& to, body payload, traffic kin
   if (is_vote && majority_lease_->is_self_established()) append(established_mark);
   news_.take(out.news, bytes_left);
   bytes content = encode(out);
-  // Count this transmission. A claim leaves the queue after `retransmit_factor` * log10(members + 1) transmissions.
+  // Count this transmission. A claim leaves the queue after `retransmit_factor` * ceil(log10(members + 1)) of them.
   news_.mark_sent(options_.retransmit_factor *
                   static_cast<std::size_t>(std::ceil(std::log10(static_cast<double>(table_.size() + 1)))));
   post(to, /*address=*/{}, kind, std::move(content));

@@ -53,7 +53,7 @@ struct link_change {
 struct rejoin {
   incarnation above;
   std::string invited_by;          ///< the address of the member that told us to rejoin; may be empty
-  std::vector<std::string> seeds;  ///< the configured seeds, plus live members if `invited_by` is empty
+  std::vector<std::string> seeds;  ///< `options::seeds` except our address, plus live members if `invited_by` is empty
   std::string reason;              ///< why this process must rejoin, as a text for the log
 };
 
@@ -71,7 +71,8 @@ struct join_answer {
   instant seed_wait_end;
 };
 
-/// The effects for the driver to carry out, in any order. If `ended()` is true, no more effects follow.
+/// The effects for the driver to carry out. It must apply `events` and `serves` before `silenced`. If `ended()` is
+/// true, no more effects follow.
 struct ready {
   std::vector<outgoing> messages;
   std::vector<event> events;

@@ -30,7 +30,7 @@ class suspicion {
   std::vector<incarnation> accusers_;
 };
 
-/// max(1, log10(member_count)): the factor for times and counts that grow with the cluster (SWIM, section 4.1).
+/// max(1, log10(member_count)): the factor for times that grow with the cluster (SWIM, section 4.1).
 [[nodiscard]] double cluster_scale(std::size_t member_count) noexcept;
 
 }  // namespace muster::membership

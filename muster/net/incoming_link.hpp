@@ -10,7 +10,8 @@
 namespace muster::net {
 
 /// A connection that a peer has opened. A thread of the actor pool reads it and passes the frames to the receiver. The
-/// link waits for more input only afterwards, so the frames stay in order.
+/// link waits for more input only afterwards, so the frames stay in order. The event loop reads it instead if there is
+/// no `socket_context::poller`, if the peer's certificate has no name, and after `close`.
 ///
 /// The peer may also be an Ice client that probes the node. If the socket is too full for the replies to such a client,
 /// the link stops reading, which bounds the buffered replies. Thread-safe. Internal to this directory.

@@ -20,10 +20,12 @@ namespace muster::net {
 /// one direction, for one `cluster::channel`. Frames are read by the threads of the pool that owns `poller`, or, if
 /// that is null, by the transport's one thread.
 ///
-/// `stop` returns at once. The destructor waits up to `stop_timeout` for the connections to close, and must not run
-/// inside a call to the receiver. `log` must outlive the transport, and must not call it.
+/// `stop` waits only for the running calls to the receiver. The destructor also waits up to `stop_timeout` for the
+/// connections to close. Neither may run inside a call to the receiver. `log` must outlive the transport, and must not
+/// call it.
 ///
-/// Fails with `invalid_argument` if a setting is invalid or needs Ice. The message names the setting.
+/// Fails with `invalid_argument` if a setting is invalid or needs Ice. The message names the setting. Fails with
+/// `limit_exceeded` if a thread cannot start.
 [[nodiscard]] result<std::shared_ptr<counting_transport>> make_socket_transport(
     transport_options options, event_log& log, std::shared_ptr<os::socket_poller> poller);
 

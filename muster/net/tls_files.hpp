@@ -15,7 +15,8 @@
 namespace muster::net {
 
 /// Watches the files that the `IceSSL.*` properties name, and makes a new `tls_context` when they are renewed. Files
-/// that peers would refuse do not replace the context. The cluster's transport and a replica's HTTPS port use it.
+/// that peers would refuse do not replace the context. The cluster's transport and the HTTPS ports of replicas and
+/// agents use it.
 ///
 /// It polls, because that also notices swapped symbolic links and changes on a network file system. It has its own
 /// thread, because a disk may hang.

@@ -20,11 +20,13 @@ struct placement_options {
   std::optional<std::size_t> members_min{};
 
   /// The maximum number of messages that wait on this node for their actor to move or start. The messages for one
-  /// entity may use at most half of this limit.
+  /// entity may use at most half of this limit. Some messages wait even beyond this limit and `waiting_bytes_max`, such
+  /// as nested asks, guests' messages, and those that an actor left unhandled in a handoff.
   std::size_t waiting_max{10'000};
   /// The limit on the total encoded size of the waiting messages.
   std::size_t waiting_bytes_max{std::size_t{16} * 1024 * 1024};
-  /// A message that has waited this long becomes a dead letter, unless its actor is still leaving a node.
+  /// A message that has waited this long becomes a dead letter, unless its actor is still leaving a node. A guest's
+  /// message also keeps waiting on its proxy while another node owns its key.
   duration waiting_timeout{std::chrono::seconds{30}};
   /// How long a handoff waits for each coroutine. If no other host takes over, it is also how long the actors of a
   /// leaving node may handle their queued messages.
