@@ -112,6 +112,19 @@ class ProblemTest(OperatorTest):
         self.master.start()
         self.assertEqual(self.column("name", "replicas", "list"), ["Master"])
 
+    def test_a_slave_that_has_yet_to_reconnect_is_not_presented_as_one_to_forget(self):
+        self.start_grid(has_slave=True)
+        self.slave.kill()
+        self.assertRegex(self.wait_problems("slave_missing slave1")["slave_missing slave1"],
+                         "normal for a few seconds after a restart or a promotion; if it lasts, .*replicas forget")
+
+    def test_an_old_failure_of_a_running_server_does_not_look_current(self):
+        self.start_grid()
+        self.deploy(script("a", f"[ -e {SCRATCH}/ran ] || {{ touch {SCRATCH}/ran; exit 7; }}", activation="always"))
+        wait_until(lambda: self.column("restarts", "servers", "list") == [1], "it has been started again")
+        failure = self.column("last_failure", "servers", "list")[0]
+        self.assertIn(f"{failure['cause']} (at {failure['time']})\n", self.muster("servers", "list"))
+
     def test_the_master_shows_the_expiring_certificates_of_a_slave_and_a_node(self):
         authority = Authority(self.grid.directory, "authority")
         self.grid.add("Master", **authority.issue("Master", days=100)).start()

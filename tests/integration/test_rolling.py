@@ -217,6 +217,17 @@ class RollingTest(OperatorTest):
         self.master.kill()
         wait_until(lambda: "interrupted; 2 of 3" in self.muster("app", "list"), "the slave knows that it has stopped")
 
+    def test_status_does_not_advise_resuming_a_rollout_before_there_is_a_master(self):
+        self.hold_at_b().process.kill()
+        wait_until(lambda: "2 of 3" in self.muster("app", "list", "--replica", "slave1"), "the slave has the rollout")
+        self.master.kill()
+        problems = self.wait_problems("no_master slave1", "rollout_interrupted app", replica="slave1")
+        self.assertIn("continues once there is a master again", problems["rollout_interrupted app"])
+        self.muster("replicas", "promote", "slave1")
+        self.grid.open_gate("b")
+        wait_until(lambda: "rollout_interrupted app" not in self.problems(), "the new master continues the rollout")
+        wait_until(lambda: self.json("app", "list")["applications"][0]["rollout"] is None, "the rollout is complete")
+
     def test_an_interrupted_rollout_is_a_problem_and_can_be_resumed(self):
         command = self.hold_at_b()
         pid = self.admin.getServerPid("c")

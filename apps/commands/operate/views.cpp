@@ -23,9 +23,13 @@ colour colour_of(std::string_view state) {
   return is_bad ? colour::red : colour::yellow;
 }
 
+std::string failure_text(const json::value& failure) {
+  return failure.is_null() ? "" : fmt::format("{} (at {})", field(failure, "cause"), field(failure, "time"));
+}
+
 table_cell cell_of(const json::value& item, std::string_view column) {
   if (column == "state") return {state_text(item), colour_of(state_text(item))};
-  if (column == "last failure") return {field(item.at("last_failure"), "cause")};
+  if (column == "last failure") return {failure_text(item.at("last_failure"))};
   if (column == "node" && !item.as_object().contains(column)) column = "name";
   if (column == "replica" || column == "service" || column == "member") column = "name";
   if (const auto* list = item.as_object().if_contains(column); list != nullptr && list->is_array()) {

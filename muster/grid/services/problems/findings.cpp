@@ -125,9 +125,9 @@ findings examine_replica(const replica_view& replica, own_address observer) {
         replica.may_ignore_copy && replica.refusal.empty()
             ? ", which runs on a copied or restored database; if the master has moved to a new address, add that "
               "address to the slave's --join or Ice.Default.Locator and restart the slave"
-            : "";
-    add(kind::slave_missing, fmt::format("is not connected to the master{}; check its process and the network, or if "
-                                         "it is retired, use `muster replicas forget {}`",
+            : ", which is normal for a few seconds after a restart or a promotion";
+    add(kind::slave_missing, fmt::format("is not connected to the master{}; if it lasts, check its process and the "
+                                         "network, or if it is retired, use `muster replicas forget {}`",
                                          hint, shell_word(replica.name)));
   }
   if (replica.ignores_revocations) {
@@ -151,12 +151,15 @@ findings examine_application(const catalog::application& application, const std:
   const auto drives = [&](const replica_view& replica) {
     return std::ranges::count(replica.driven_rollouts, application.row_key) != 0;
   };
-  if (application.rollout &&
-      (std::ranges::none_of(replicas, drives) || std::ranges::any_of(replicas, &replica_view::lacks_master))) {
-    out.push_back({kind::rollout_interrupted,
-                   fmt::format("the rollout of application '{0}' is interrupted, and {1}; use `muster app resume {2}` "
-                               "or `muster app undo {2}`",
-                               application.id(), progress_text(*application.rollout), shell_word(application.id()))});
+  const bool lacks_master = std::ranges::any_of(replicas, &replica_view::lacks_master);
+  if (application.rollout && (lacks_master || std::ranges::none_of(replicas, drives))) {
+    const std::string_view first_step =
+        lacks_master ? "it normally continues once there is a master again; if it then stays interrupted, " : "";
+    out.push_back(
+        {kind::rollout_interrupted,
+         fmt::format("the rollout of application '{0}' is interrupted, and {1}; {3}use `muster app resume "
+                     "{2}` or `muster app undo {2}`",
+                     application.id(), progress_text(*application.rollout), shell_word(application.id()), first_step)});
     if (std::ranges::any_of(replicas, &replica_view::may_have_been_replaced)) {
       out.back().message += ", but first make sure that no slave was promoted while this master was down";
     }
