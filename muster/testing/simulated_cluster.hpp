@@ -37,8 +37,9 @@ struct simulation_options {
 };
 
 /// A cluster for tests. It runs real actor systems and nodes on the caller's thread, in virtual time and over an
-/// in-memory network. Actors run only inside `advance`, `run_until`, `ask` and the destructor. Passing an unknown node
-/// name throws `refused`. See docs/guide/actors.md.
+/// in-memory network. Actors run only inside `advance`, `run_until`, `ask`, `wait_for` and the destructor, and while a
+/// node's actor system waits, as in its shutdown. Passing an unknown node name throws `refused`. See
+/// docs/guide/actors.md.
 class simulated_cluster {
  public:
   /// Does what the program's `main` does after `cluster::join`. It is called at each start of a node.

@@ -18,8 +18,8 @@ class crypt_password_file {
  public:
   static constexpr std::size_t file_bytes_max = 16U << 20U;
 
-  /// Fails with `not_found` or `io_error` if the file cannot be read. Fails with `invalid_argument` and the line's
-  /// number if a line is malformed or repeats a user.
+  /// Fails with the errors of `read_text_file`, or with `invalid_argument` and the line's number if a line is malformed
+  /// or repeats a user.
   [[nodiscard]] static result<crypt_password_file> load(const std::filesystem::path& file);
   [[nodiscard]] static result<crypt_password_file> parse(std::string_view text, std::string_view file_name);
 

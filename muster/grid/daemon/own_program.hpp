@@ -43,7 +43,8 @@ class own_program {
     configuration,  ///< the child gets this process's arguments, and only checks whether it could start
   };
   /// Runs the installed program, and returns the last line of its standard output and error. Fails if it cannot be
-  /// executed, or has not exited after 20 s.
+  /// executed. Also kills it and fails if its output has not ended after 20 s, or if this process gets SIGTERM or
+  /// SIGINT meanwhile.
   [[nodiscard]] result<std::string> ask(question asked, bool has_unusable_certificate = false) const;
   /// Replaces this program with the installed one, and returns only on failure. The process keeps its id, its children,
   /// its standard streams and its blocked signals.

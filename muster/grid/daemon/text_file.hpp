@@ -12,7 +12,7 @@ namespace muster::os {
 enum class lone_cr : bool { refused, accepted };
 
 /// Reads a text file and removes its byte order mark. Returns `invalid_argument` if it contains NUL bytes (as UTF-16
-/// does) or if its lines end with CR alone. Other errors are those of `read_file`.
+/// does), or if its lines end with CR alone and `line_ends` refuses that. Other errors are those of `read_file`.
 [[nodiscard]] result<std::string> read_text_file(const std::filesystem::path& file, std::size_t bytes_max,
                                                  lone_cr line_ends = lone_cr::refused);
 

@@ -20,8 +20,8 @@ inline constexpr std::size_t user_account_file_bytes_max = 16U << 20U;
 /// user is the whole rest of the line, because it may be a certificate's distinguished name, with spaces and quotes.
 /// If a user appears twice, the later line counts. Comments begin with #.
 ///
-/// Fails with `not_found` or `io_error` if the file cannot be read. Fails with `invalid_argument` and the line's number
-/// if a line does not have this format.
+/// Fails with the errors of `read_text_file`, or with `invalid_argument` and the line's number if a line does not have
+/// this format.
 [[nodiscard]] result<user_accounts> load_user_accounts(const std::filesystem::path& file);
 [[nodiscard]] result<user_accounts> parse_user_accounts(std::string_view text, std::string_view file_name);
 

@@ -281,7 +281,7 @@ void cluster_link::handle_connected(const std::shared_ptr<dial>& attempt, std::s
       link->last_heartbeat_ = link->context_->now().time_since_epoch().count();
     }
   });
-  // Watch for the connection to close. If it is already closed, Ice calls the callback immediately.
+  // Watch for the connection to close. If it is already closed, Ice still calls the callback, from its thread pool.
   connection->setCloseCallback([self](const Ice::ConnectionPtr& closed) { self->handle_closed(closed); });
   if (reason != close_reason::none) return reject(connection, reason, peer_name, expected_name);
   context_->clear_failure(address_);

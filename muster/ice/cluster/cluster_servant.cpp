@@ -18,8 +18,8 @@ std::shared_ptr<const std::string> peer_names::name_of(const Ice::ConnectionPtr&
     const std::lock_guard lock{mutex_};
     by_connection_.insert_or_assign(connection.get(), name);
   }
-  // Remove the cache entry when the connection closes, before another connection can get the same pointer value. Ice
-  // calls the callback immediately if the connection is already closed.
+  // Remove the cache entry when the connection closes, before another connection can get the same pointer value. If
+  // the connection is already closed, Ice still calls the callback, from its thread pool.
   connection->setCloseCallback([weak = weak_from_this()](const Ice::ConnectionPtr& closed) {
     if (const auto self = weak.lock()) {
       const std::lock_guard lock{self->mutex_};

@@ -56,7 +56,7 @@ struct http_options {
 /// An HTTP/1.1 server with one thread of its own. Its errors are JSON objects with `error` and `code`.
 ///
 /// At worst, a misbehaving connection occupies one of the `connections_max` slots until a timeout. Connections beyond
-/// the limit are answered with 503 and closed.
+/// the limit are closed. A server without TLS first answers them with 503.
 class http_server {
  public:
   /// Fails with `unavailable` if the server cannot resolve the address or listen on it.

@@ -21,7 +21,7 @@ enum class value_kind : std::uint8_t {
   percent,
   text,      ///< anything
   identity,  ///< part of an Ice identity: any text without control characters
-  path,      ///< a file or directory; not checked here
+  path,      ///< a file or directory, without control characters; its existence is not checked here
   endpoints,
   proxy,
   proxy_options,
