@@ -9,7 +9,7 @@
 namespace muster::apps {
 
 // Each `run` function runs one subcommand and returns the exit code: 0 for success, 1 for failure, 2 for wrong usage.
-// `muster registry`, `muster node` and `muster receptionist` return 1 for wrong usage too.
+// `muster agent`, `muster registry`, `muster node` and `muster receptionist` return 1 for wrong usage too.
 
 /// Runs a registry replica. `program` is the name to show in messages, as the user typed it, such as "muster registry"
 /// or "icegridregistry".

@@ -41,8 +41,8 @@ struct run_app {
 struct run_events {
   std::vector<std::string> arguments;
 };
-/// `muster status`, `servers`, `nodes` or `replicas`. The arguments include the command's name, and are passed to
-/// parse_operate_command_line.
+/// A command for operators, such as `muster status`, `servers` or `backup`. The arguments include the command's name,
+/// and are passed to parse_operate_command_line.
 struct run_operate {
   std::vector<std::string> arguments;
 };

@@ -73,8 +73,8 @@ struct grid_address {
   property_arguments arguments{};     ///< the part of `properties` that is on the command line
 
   /// Returns the agent if applications can be changed through it. Returns null if the change must use Ice: the user has
-  /// named a locator or a replica, the grid is older than 0.4.0, or the user has no rights at the agent but may have
-  /// some at the registry.
+  /// named a locator or a replica, the grid is older than 0.4.0, or the user is not an administrator at the agent but
+  /// may be one at the registry.
   [[nodiscard]] const agent_client* agent_for_changes() const;
   /// Warns of options that have an effect only over Ice. Call it once the command has decided to use only the agent.
   void warn_of_options_for_ice() const;

@@ -35,8 +35,9 @@ using property_defaults = std::function<result<config::property_map>(const confi
                                                               const config::start_options& start,
                                                               const property_defaults& defaults = {});
 
-/// Loads the properties of a tool, and warns of configuration lines that have no effect. Unknown property names cause
-/// no warning, because tools share their configuration files with other programs.
+/// Loads the properties of a tool, and warns of configuration lines that have no effect. Unknown property names in a
+/// file cause no warning, because tools share their configuration files with other programs. An unknown Ice property on
+/// the command line does cause one.
 [[nodiscard]] result<config::property_map> load_tool_properties(std::string_view program,
                                                                 const property_arguments& arguments);
 

@@ -27,7 +27,8 @@
 namespace muster::apps {
 
 /// Runs the core, a node's state machine (`grid_node::node`), on a strand, and connects it to the operating system and
-/// to Ice. Only the main thread calls the driver. The driver must outlive the communicator.
+/// to Ice. The main thread opens, starts and stops the driver. The agent, the local locator and a collocated replica
+/// also call it from their own threads. The driver must outlive the communicator.
 class node_driver {
  public:
   node_driver(const config::node_settings& settings, inspector& inspections, lifetime& process_lifetime);

@@ -15,8 +15,9 @@ namespace muster::apps {
 
 /// The daemon `muster node`. It can also run a registry replica in the same process. This collocated registry has its
 /// own communicator and threads, and the node reaches it like any other replica. The registry starts before the node
-/// and stops after it, so servers can always register their endpoints. An agent in this process also starts before the
-/// node and stops after it.
+/// and stops after it, so that servers can register their endpoints. In an agent, or if the replica has lost its
+/// database, the node may start without waiting for a registry that is slow to become ready. An agent in this process
+/// also starts before the node and stops after it.
 class node_process final : public daemon_process {
  public:
   node_process(config::node_settings settings, config::property_map properties,

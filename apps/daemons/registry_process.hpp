@@ -104,7 +104,8 @@ struct own_node {
 };
 
 /// Owns the replica's service, its strands, its Ice adapters, and its front ends for HTTP and DNS. These call each
-/// other from several threads, so the destructor stops all threads before any member is destroyed.
+/// other from several threads, so the destructor stops the strands and destroys the communicator before any member is
+/// destroyed.
 class replica_core {
  public:
   replica_core(replica_setup& setup, replica_storage& storage) : setup_{setup}, storage_{storage} {}

@@ -18,8 +18,8 @@
 namespace muster::apps {
 namespace {
 
-/// All users may list and enter the data directory, because a node that runs as root starts servers as other users, and
-/// their directories are below it.
+/// The mode of the temporary data directory of --dev. All users may list and enter it, because a node that runs as root
+/// starts servers as other users, and their directories are below it.
 constexpr mode_t data_folder_mode = 0755;
 
 /// Creates the agent's data directory. With --dev the directory is temporary, and the destructor removes it.

@@ -9,7 +9,7 @@
 
 namespace muster::apps::app {
 
-/// The connection through which `muster app` calls a grid. All calls block, and are thread-safe.
+/// The connection through which `muster app` calls a grid. All calls block. The const functions are thread-safe.
 class grid_connection {
  public:
   virtual ~grid_connection() = default;
@@ -44,8 +44,8 @@ class grid_connection {
 /// Converts the options --delay, --stable, --allow-down and --force to query parameters.
 [[nodiscard]] operate::pairs rollout_parameters(const config::app_command_line& line);
 
-/// Returns a connection that uses the HTTP API. If it is for writing, the reads on which a change depends go to the
-/// master. The agent must outlive the connection.
+/// Returns a connection that uses the HTTP API. If it is for writing, its reads go to the master, except that
+/// `applications` reads from the agent's replica. The agent must outlive the connection.
 [[nodiscard]] std::unique_ptr<grid_connection> connect_by_http(const agent_client& agent,
                                                                ice::admin_client::purpose purpose);
 /// Returns a connection that uses `IceGrid::Admin`, so it works with IceGrid too. The session must outlive the

@@ -23,7 +23,8 @@ class download {
     const auto rows_of = [](const boost::json::value& part) { return bytes_from_base64(operate::field(part, "rows")); };
     return registry::read_row_stream([&] { return source_.call("GET", {"backups", id_}, place_).map(rows_of); }, take);
   }
-  /// Releases the snapshot. With `is_saved`, the replica logs an event, and a master updates its last-backup metric.
+  /// Releases the snapshot. With `is_saved`, the replica logs an event. It also updates its last-backup metric, unless
+  /// the snapshot was taken with `may_be_stale`.
   void end(bool is_saved) const {
     (void)source_.call("DELETE", {"backups", id_}, {place_.front(), {"saved", is_saved ? "true" : "false"}});
   }

@@ -60,7 +60,8 @@ bool rolls_servers(const restore_step& step, const catalog::application* before)
 result<boost::json::value> send_application(const restore_step& step, const catalog::application* before,
                                             const operate::api_client& master, bool allows_down) {
   operate::pairs parameters;
-  // Also allow nodes to be down if the update restarts no server, because it then cannot cause an outage.
+  // Also allow nodes to be down if the update rolls no server. Then it either changes no server, or it cannot roll and
+  // `check_consent` has found that it stops no active server.
   if (allows_down || (before != nullptr && !rolls_servers(step, before))) parameters.emplace_back("allow-down", "true");
   // Set `rolling` for a new application too, so that the master protects any of its servers that are running. Nodes may
   // still run them if the registry has lost the application.

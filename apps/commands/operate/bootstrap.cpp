@@ -17,7 +17,7 @@ namespace {
 constexpr std::chrono::seconds agent_start_patience{5};
 constexpr std::chrono::seconds new_grid_patience{20};
 
-/// Repeats the attempt for as long as it fails with `unavailable`.
+/// Repeats the attempt while it fails with `unavailable`, until `patience` has passed.
 template <typename Attempt>
 auto retry_for(duration patience, const Attempt& attempt) {
   const auto deadline = os::now() + patience;

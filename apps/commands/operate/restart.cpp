@@ -83,7 +83,8 @@ class restart_report {
   json::array restarted_;
 };
 
-/// Reports why servers are skipped. Fails if the operator has named a disabled server, or if there is none to restart.
+/// Reports why servers are skipped. Fails if there is none to restart. Also fails if a selected server is disabled,
+/// unless it is skipped because of its node or the selection uses `--group`.
 result<void> report_plan(const command_line& line, const rollout::record& planned, const restart_view& grid,
                          restart_report& report) {
   for (const auto& id : planned.left_out) {

@@ -27,7 +27,8 @@ using table = std::vector<std::vector<table_cell>>;
 /// Formats an age compactly, such as `45s`, `12m` or `3d`.
 [[nodiscard]] std::string age_text(std::int64_t seconds);
 
-/// Replaces the line of progress on standard error, if that is a terminal. An empty text removes it.
+/// Replaces the line of progress on standard error, if both standard output and standard error are terminals. An empty
+/// text removes it.
 void show_progress(std::string_view text);
 /// Flushes standard output and sleeps for `time`. Returns false if the output's reader has gone, as with a closed pipe.
 [[nodiscard]] bool pause_while_read(std::chrono::milliseconds time);

@@ -167,7 +167,8 @@ result<property_map> merge_receptionist_properties(property_map from_files, cons
                   log_level_property);
     }
   }
-  // By default, log only warnings and errors. On a terminal, routine log lines would clutter the program's output.
+  // By default, log only warnings and errors, and for a query only errors. On a terminal, routine log lines would
+  // clutter the program's output.
   merged.try_emplace(std::string{log_level_property}, line.is_query() ? "error" : "warning");
   if (line.is_query()) return merged;
   // The node generates its own name if several processes may share this command line: the copies of a service, or

@@ -40,9 +40,9 @@ struct receptionist_command_line {
                                                                                 std::span<const std::string> arguments);
 
 /// Merges the properties from files with the command line. Options such as `--name` override `--Name=Value` arguments,
-/// and both override the files. The default log level is `warning`. Fails with `invalid_argument` if the node needs a
-/// name and has none, if a seed is not a single endpoint, or if a property is not `cluster.*`, `Ice*` or
-/// Muster.Log.Level.
+/// and both override the files. The default log level is `warning`, or `error` for a query. Fails with
+/// `invalid_argument` if the node needs a name and has none, if a seed is not a single endpoint, or if a property is
+/// not `cluster.*`, `Ice*` or Muster.Log.Level.
 [[nodiscard]] result<property_map> merge_receptionist_properties(property_map from_files,
                                                                  const receptionist_command_line& line);
 

@@ -243,7 +243,9 @@ void report_changes(const config::deploy_program& command, const starting_point&
 operate::pairs policy_of(const config::deploy_program& command, const grid_survey& found) {
   const auto strategy = strategy_for(command, found);
   const bool stores_strategy = sets_strategy(command) && found.stores_strategies;
-  const bool rolls = found.deployed || stores_strategy;  // for a new application, `rolling` only waits for the servers
+  // A new application gets no rollout. There, `rolling` waits for the servers, and protects any copies that nodes have
+  // kept.
+  const bool rolls = found.deployed || stores_strategy;
   operate::pairs policy{{rolls ? "rolling" : "wait", "true"}};
   if (rolls) policy.emplace_back("delay", to_duration_text(strategy.delay));
   if (strategy.stable_time != duration{}) policy.emplace_back("stable", to_duration_text(strategy.stable_time));
