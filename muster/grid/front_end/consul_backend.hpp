@@ -14,7 +14,7 @@ class consul_backend {
  public:
   struct freshness {
     duration since_contact{};  ///< time since this replica heard from the master, or this agent from a replica
-    bool is_stale{false};      ///< an agent reaches no replica, or a replica is outdated
+    bool is_stale{false};      ///< an agent has no usable replica, or a replica is outdated
   };
 
   consul_backend() = default;

@@ -45,7 +45,7 @@ class monitor {
   /// Updates the set of monitored checks from `stored`. Call it after each commit, and after each change of role.
   void handle_state(const catalog::state& stored, bool is_master, instant now);
   /// Turns a caller's edit into a proposal. Returns nothing if the edit only renews a TTL: a renewal is not stored, so
-  /// it needs no master.
+  /// it needs no master. But while another change of the same instance is pending, the master proposes a renewal too.
   [[nodiscard]] std::optional<proposal> handle_request(catalog::service_edit edit, instant now);
   void handle_outcome(const proposal& proposed, bool has_succeeded, instant now);
   void handle_probe(const probe& finished, const probe_outcome& outcome, instant now);

@@ -30,8 +30,9 @@ struct admission_rules {
   std::vector<config::host_and_port> listeners{};  ///< the addresses at which an agent serves HTTP and HTTPS
 };
 
-/// Rejects a cross-origin request from a browser. Otherwise returns the sender with its right without credentials
-/// (`granted`), and any error about its `Host` header (`foreign_host`).
+/// Rejects a cross-origin request from a browser. Otherwise returns the sender with any error about its `Host` header
+/// (`foreign_host`). At an agent, if there is no such error, it also sets the sender's right without credentials
+/// (`granted`).
 [[nodiscard]] result<credentials> screen(const admission_rules& rules, credentials sender,
                                          const browser_headers& headers, bool uses_tls);
 

@@ -62,7 +62,8 @@ struct call {
 [[nodiscard]] json::object summarise_group(const call& asked, const catalog::replica_group& group);
 [[nodiscard]] json::object summarise_service(const services::service& service);
 [[nodiscard]] json::array members_of(const call& asked);
-/// Builds the list of replicas, and passes it to `use` on the replica's strand.
+/// Builds the list of replicas, and passes it to `use` on the replica's strand. If the replica is stalled, the list has
+/// only this replica, and `use` runs at once on the calling thread.
 void with_replicas(const call& asked, std::function<void(json::array)> use);
 
 // The handlers for the grid's status, replicas and events (grid_routes.cpp).

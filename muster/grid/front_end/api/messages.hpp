@@ -41,8 +41,8 @@ struct credentials {
   std::string address{};        ///< the sender's IP address, without the port
   bool is_local{false};         ///< from loopback, and not through a proxy
   bool is_proxied{false};
-  right granted{right::none};      ///< the right that the receiving agent grants; used only without `authorization`
-  std::string replica{};           ///< the slave that took the request, if the sender runs on its machine
+  right granted{right::none};      ///< the right that the receiving agent grants; a replica ignores it with credentials
+  std::string replica{};           ///< the replica that took the change, if the sender runs on its machine
   bool is_on_this_machine{false};  ///< from loopback or another address of this machine, and not through a proxy
   /// Set if the `Host` header is not an accepted name for this server. The request is then rejected with this error,
   /// unless it has a bearer token. In that case the sender has only that token's right.
@@ -50,7 +50,7 @@ struct credentials {
   bool is_root{false};  ///< the sender has presented the `front_end::root_token` of `replica`
 };
 
-/// Carries a change from a slave to the master. It must not block.
+/// Forwards a request to another replica, usually a change from a slave to the master. It must not block.
 using forwarder = std::function<void(const credentials&, const request&, const responder&)>;
 
 }  // namespace muster::api

@@ -56,9 +56,11 @@ struct backend {
 };
 
 enum class route_kind : std::uint8_t {
-  local,      ///< any replica answers
-  change,     ///< only the master answers
-  promotion,  ///< the master answers; if there is none, the replica named in the request does
+  local,   ///< any replica answers
+  change,  ///< only the master answers
+  /// A promotion, a rejoin, a revocation, or pausing or resuming failover. The master answers. If there is none, a
+  /// promotion goes to the replica that it names, and the replica that took the request answers the others.
+  promotion,
   /// A restart or a drain. The master answers if possible, because it knows what else is being stopped. Otherwise any
   /// replica answers.
   disruption,
@@ -93,7 +95,7 @@ void handle(const backend& replica, const registry::requester& caller, right gra
             responder done);
 
 /// Adds the path of the first admin token's file to an answer, so that a local command can read the token. It does so
-/// only if the sender is on this machine and has sent no token.
+/// only if the sender has connected from loopback (`is_local`), and has sent neither a token nor a login.
 [[nodiscard]] response with_token_file(response refusal, const backend& replica, const credentials& sender);
 [[nodiscard]] response with_token_file(response answer, const std::string& file, const credentials& sender);
 

@@ -27,7 +27,7 @@ struct filter_expression;
 class filter {
  public:
   static constexpr std::size_t text_bytes_max = 8192;
-  static constexpr std::size_t nesting_max = 32;   ///< the maximum depth of parentheses and `not`
+  static constexpr std::size_t nesting_max = 32;   ///< the maximum depth of parentheses, `not`, `any` and `all`
   static constexpr std::size_t patterns_max = 16;  ///< the maximum number of regular expressions in a filter
 
   /// Parses a filter. The empty text matches everything. Fails with `invalid_argument`. It is safe for untrusted input.

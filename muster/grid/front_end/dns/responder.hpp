@@ -33,7 +33,8 @@ struct lookups {
 /// Makes a SERVFAIL reply, or no bytes if the input is not a query. It is thread-safe, and safe for untrusted input.
 [[nodiscard]] bytes server_failure(byte_view query);
 
-/// Whether the reply says that its name, or the target of its alias, does not exist or has no such records.
+/// Whether the reply says that its name, or the target of its alias, does not exist (NXDOMAIN), or succeeds without any
+/// answer record. A CNAME record counts as an answer, even if its target has no records of the wanted type.
 [[nodiscard]] bool is_negative(byte_view reply);
 
 /// Answers DNS queries from the `services::view`. It never recurses. Sans-IO, and owned by one thread.
@@ -43,8 +44,8 @@ class responder {
  public:
   responder(config::service_settings settings, std::uint64_t seed) : settings_{std::move(settings)}, random_{seed} {}
 
-  /// Returns the reply to a query. `view` is null while the replica does not serve. Returns no bytes if the input is
-  /// not a query. It is safe for untrusted input.
+  /// Returns the reply to a query. `view` is null if the replica or agent has no data to answer from, which gives
+  /// SERVFAIL. Returns no bytes if the input is not a query. It is safe for untrusted input.
   [[nodiscard]] bytes answer(byte_view query, const config::ip_address& sender, carrier over,
                              const services::view* view);
 

@@ -52,9 +52,9 @@ class agent {
   [[nodiscard]] services::ttl_remainders ttls(instant now) const { return local_.ttls(now); }
   void handle_session(const session_event& happened, instant now);
   /// Applies a caller's edit of the services registered at this agent. Fails if the edit is invalid, cannot be stored,
-  /// or uses a name or id that is reserved for a deployed instance. The answer waits briefly until the edit is visible
-  /// at the *source*, the replica from which the agent reads. If the source is slow or unreachable, the edit succeeds
-  /// without that confirmation.
+  /// or uses a name that is reserved for a deployed service. Only the replicas know the reserved ids, so those are not
+  /// checked here. The answer waits briefly until the edit is visible at the *source*, the replica from which the agent
+  /// reads. If the source is slow or unreachable, the edit succeeds without that confirmation.
   void handle_edit(ticket caller, catalog::service_edit edit, std::int64_t wall_clock_ms, instant now);
   [[nodiscard]] result<void> handle_definitions(std::vector<catalog::service_edit> edits, std::int64_t wall_clock_ms,
                                                 instant now);

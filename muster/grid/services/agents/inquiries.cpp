@@ -157,8 +157,9 @@ bool inquiries::accept_silence(const statement& of_source, bool is_only_witness,
   const bool is_doubtful = told.hearing == hearing::absent && shown != nullptr && shown->hearing >= hearing::closed;
   if (is_doubtful && replicas_.awaits_witness(now) && !is_due(of_source.since + witness_wait_max, now)) return false;
   mirror_.show(of_source.picture, /*is_from_source=*/true);
-  // Force a new comparison of the replicas' agent lists. The agent may have reconnected to another replica between two
-  // of that replica's reports. The hash of its list is then unchanged, and would not trigger a comparison.
+  // Force a new comparison of the replicas' agent lists. The silent machine may have reconnected to another replica
+  // between two of that replica's reports. The hash of that replica's list is then unchanged, and would not trigger a
+  // comparison.
   differences_.clear();
   return true;
 }

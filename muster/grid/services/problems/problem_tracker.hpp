@@ -27,8 +27,9 @@ struct observed_state {
 /// Keeps the list of problems. Sans-IO, and owned by one strand.
 class problem_tracker {
  public:
-  /// Updates the list of problems, and returns the events to log. Examines only the subjects that have changed; after a
-  /// change of an application, that includes all nodes with servers.
+  /// Updates the list of problems, and returns the events to log. Always examines the replicas and the applications
+  /// with a rollout. Examines other subjects only if they have changed; after a change of an application, that includes
+  /// all nodes with servers.
   [[nodiscard]] std::vector<event> update(observed_state next, std::int64_t wall_clock_ms);
   [[nodiscard]] const problem_map& current() const noexcept { return problems_; }
 
