@@ -28,8 +28,8 @@ inline constexpr std::size_t service_name_bytes_max = 255;
 /// An upper bound for the instance's size in a message.
 [[nodiscard]] std::size_t encoded_bytes_of(const service_instance& instance) noexcept;
 
-/// Fails with `invalid_argument` unless `text` is one line of UTF-8 with at most `bytes_max` bytes. The error message
-/// begins with `subject`.
+/// Fails with `invalid_argument` unless `text` is UTF-8 with at most `bytes_max` bytes and no ASCII control character,
+/// such as a line break or a tab. The error message begins with `subject`.
 [[nodiscard]] result<void> check_line(std::string_view subject, std::string_view text, std::size_t bytes_max);
 
 /// Checks the instance's fields against the limits in docs/reference/grid-guarantees.md. The id and the address may be

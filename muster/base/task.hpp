@@ -12,7 +12,8 @@
 namespace muster {
 
 /// A move-only `std::function<void()>`, for callables that cannot be copied, such as a lambda that owns a promise.
-/// Callables up to `inline_bytes` are stored inline, larger ones on the heap.
+/// A callable is stored inline if it fits `inline_bytes`, is not over-aligned and has a `noexcept` move constructor.
+/// Otherwise it is stored on the heap.
 class task {
  public:
   static constexpr std::size_t inline_bytes = 48;

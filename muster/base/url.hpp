@@ -30,7 +30,8 @@ struct authority_parts {
   std::optional<std::string_view> port;  ///< the text after the colon; it need not be a number
 };
 
-/// Splits `HOST`, `HOST:PORT`, `[HOST]` or `[HOST]:PORT`. A user and a password stay a part of the host.
+/// Splits `HOST`, `HOST:PORT`, `[HOST]` or `[HOST]:PORT`. It does not recognise a user and a password: they stay a part
+/// of the host if a port follows, but `user:secret@host` gives the host `user` and the port `secret@host`.
 [[nodiscard]] authority_parts split_authority(std::string_view text) noexcept;
 
 /// Resolves a redirect's `location` against `base` (RFC 3986, section 5.2), and drops the fragment. Percent-encodes

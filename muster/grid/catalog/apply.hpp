@@ -19,8 +19,10 @@ namespace muster::catalog {
 ///   `unset_adapter`: an application deploys an adapter or replica group with this id.
 /// - `not_found`: the object, adapter or application does not exist.
 /// - `conflict`: an application deploys the object, adapter or replica group that the change names, or the change would
-///   remove a replica group that another application uses.
+///   remove a replica group that another application uses. For `update_application`: a rollout is unfinished.
 /// - `invalid_argument`: a name is missing, `descriptor::validate` refuses the descriptor, or a group is unknown.
+///
+/// Changes of services, tokens and rollouts fail for further reasons, for example with `limit_exceeded`.
 [[nodiscard]] result<void> apply(state& current, const change& proposed, std::uint64_t serial, std::vector<row>& rows);
 
 /// Applies a change from the replication log, and produces the same rows as the master that logged it. That master may

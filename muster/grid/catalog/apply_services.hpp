@@ -16,8 +16,8 @@ namespace muster::catalog {
                                           std::uint64_t serial, std::vector<row>& rows);
 
 /// Applies a change to the registrations that an agent stores. All of them belong to the agent's machine, so a
-/// registration always replaces an earlier one with the same id. The host's own checks are stored in a record with an
-/// empty id.
+/// registration always updates an earlier one with the same id, even if the address differs. The host's own checks are
+/// stored in a record with an empty id.
 [[nodiscard]] result<void> apply_at_agent(state& current, const change_services& change, std::uint64_t serial,
                                           std::vector<row>& rows);
 

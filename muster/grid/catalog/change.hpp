@@ -117,7 +117,8 @@ using change = std::variant<add_object, update_object, remove_object, set_adapte
                             remove_rollout, change_services, put_token, remove_token, record_rollout>;
 
 /// The first release that understands this change. Returns `any_release` if all releases do, or if the change can
-/// succeed only after an earlier change that already required the newer release.
+/// succeed only after an earlier change that already required the newer release. It ignores `begins_history` and the
+/// content of descriptors, which the caller must check itself.
 [[nodiscard]] release version_needed_for(const change& change);
 /// Removes the update strategy from a change, so that replicas older than 0.7.0 can decode the change.
 void omit_strategy(change& change);

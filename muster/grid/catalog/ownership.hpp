@@ -17,10 +17,10 @@ struct ownership {
 /// the dynamic registrations in `dynamic`. `dynamic` must have no applications. Ids can clash because an earlier
 /// version of Muster ignored templates: it accepted an application without checking the ids in its templates.
 ///
-/// Dynamic registrations rank first, then entries that do not come from a template. Entries from templates rank last,
-/// so that an upgrade displaces no entry that was in use. At equal rank the older application wins. An entry that loses
-/// its id is left out, and a problem is recorded for its application and its server. The result depends only on the
-/// stored rows, not on the changes that led to them.
+/// Dynamic registrations rank first, then replica groups with their objects, and then the other entries that do not
+/// come from a template. Entries from templates rank last, so that an upgrade displaces no entry that was in use. At
+/// equal rank the older application wins. An entry that loses its id is left out, and a problem is recorded for its
+/// application and its server. The result depends only on the stored rows, not on the changes that led to them.
 [[nodiscard]] ownership decide_ownership(const state& dynamic, std::vector<ref<application>> applications);
 
 }  // namespace muster::catalog

@@ -13,8 +13,8 @@
 #include "muster/base/service_instance.hpp"
 
 /// The types for service instances that programs have registered. Do not reorder members or variant alternatives,
-/// because their order defines the stored format. Times come from the master's wall clock, and are used only for
-/// display.
+/// because their order defines the stored format. Times come from the wall clock of the master, or of the agent that
+/// stores the instance, and are used only for display.
 namespace muster::catalog {
 
 /// A health status. The values are ordered from best to worst.
@@ -39,9 +39,10 @@ inline constexpr auto check_kind_names =
 /// Where a check was registered from. The origin determines which addresses the master may contact for the check.
 struct check_origin {
   /// The address of the caller that registered the check, or empty if a proxy hides it. It is `replica NAME` for a
-  /// check that the named replica runs.
+  /// check that the named replica runs. An agent stores a marker here instead: `caller` or `file`.
   std::string address{};
-  /// The host name of the replica or agent that received the check, if the caller ran on that machine.
+  /// The host name of the replica that received the check, if the caller ran on that machine. An agent stores
+  /// `localhost` for a caller on its own machine.
   std::string machine{};
 
   friend bool operator==(const check_origin&, const check_origin&) = default;

@@ -20,7 +20,7 @@ namespace muster::catalog {
 /// alternate ids, so that old and new copies can run side by side, if all of these hold:
 /// - `starts_first` is set.
 /// - The program has no fixed port.
-/// - The update needs new processes.
+/// - The update changes at least one existing copy, even if that copy could keep running with new properties.
 ///
 /// Does nothing unless `descriptor::has_copies` is true for both descriptors.
 void choose_ids(const application& stored, bool starts_first, IceGrid::ApplicationDescriptor& wanted);

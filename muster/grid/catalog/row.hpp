@@ -29,9 +29,10 @@ inline constexpr std::array tables{table::objects,   table::adapters,    table::
 
 /// A write to the database. It stores `value` under `key`, or erases the record if there is no value.
 ///
-/// The key is the serial number of the change that created the record; each change creates at most one record. Later
-/// changes of the record keep the key. Unlike names, serial numbers are short and increasing, so new rows are always
-/// appended at the end of a table. A rollout has the key of its application.
+/// The key is the serial number of the change that created the record; each change creates at most one record per
+/// table. Later changes of the record keep the key. Unlike names, serial numbers are short and increasing, so new rows
+/// are appended at the end of a table. There are two exceptions: a rollout has the key of its application, and a
+/// withdrawal has the key of its adapter.
 struct row {
   std::uint8_t table{0};
   std::uint64_t key{0};

@@ -17,7 +17,8 @@ namespace muster::catalog {
 ///     object        1, type, proxy
 ///     adapter       1, id, replica group, proxy
 ///     application   1, IceGrid::ApplicationInfo; or 2, the same, and its update strategy
-///     rollout       1, target, delay, switched, failure, and the steps up to the end
+///     rollout       1, target, delay, switched, failure, and the steps up to the end; format 2 adds the stable time
+///                   before the steps, and format 3 adds the stable time and the update strategy
 ///
 /// Strings and byte sequences are preceded by their length in LEB128. An object that an application's descriptor
 /// defines has no row of its own.

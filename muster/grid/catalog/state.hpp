@@ -43,8 +43,8 @@ using disputed_names = std::set<std::string, std::less<>>;
 /// All durable data of the registry, with value semantics. A copy only increments a few reference counts, and shares
 /// its structure with the original. Any thread may read any copy without waiting.
 ///
-/// Only `apply` and `replay` (apply.hpp) change a state, and only `loader` (loader.hpp) rebuilds it from the database's
-/// rows.
+/// Only `apply` and `replay` (apply.hpp) change the replicated state, and only `loader` (loader.hpp) rebuilds it from
+/// the database's rows. Other states, such as an agent's, are changed with `apply_at_agent` or a `state_editor`.
 ///
 /// An object, adapter or replica group is *deployed* if an application defines it, and *dynamic* if it was registered
 /// directly. These rules always hold:

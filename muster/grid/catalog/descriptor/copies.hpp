@@ -13,7 +13,8 @@ namespace muster::descriptor {
 inline constexpr std::string_view run_description =
     "Made by muster run. Without this description, that leaves it alone.";
 
-/// Whether `muster run` made the application, and its nodes contain nothing but plain instances of the server template.
+/// Whether `muster run` made the application, its nodes contain nothing but plain instances of the server template, and
+/// it has no variables other than `on` and `former`.
 [[nodiscard]] bool has_copies(const IceGrid::ApplicationDescriptor& application);
 
 /// Returns `version` with the number and placement of copies taken from `current`. Returns `version` unchanged unless

@@ -30,8 +30,8 @@ struct program_traits {
   friend bool operator==(const program_traits&, const program_traits&) = default;
 };
 
-/// Reads the traits from a server's properties. Never fails: an invalid value counts as the default.
-/// `check_program_traits` finds such values.
+/// Reads the traits from a server's properties. Never fails: an invalid flag counts as the default, and invalid port
+/// names are kept. `check_program_traits` finds such values.
 [[nodiscard]] program_traits read_program_traits(const property_source& value_of);
 [[nodiscard]] result<void> check_program_traits(const property_source& value_of);
 /// Parses `Muster.StopSignal` into a name such as "SIGTERM", which is also the default. The node sends this signal to

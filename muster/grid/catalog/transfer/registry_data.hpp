@@ -56,8 +56,8 @@ struct validated_data {
   std::vector<std::string> skipped;  ///< why each invalid item was skipped
 };
 
-/// Builds a catalog from `data`, skipping invalid applications, objects and adapters. An application may use a replica
-/// group that a later application defines. An object or adapter that conflicts with an application is skipped.
+/// Builds a catalog from `data`, skipping invalid items of every kind. An application may use a replica group that a
+/// later application defines. An object or adapter that conflicts with an application is skipped.
 [[nodiscard]] result<validated_data> validate(registry_data data, const proxy_text_codec& codec);
 
 }  // namespace muster::transfer

@@ -26,9 +26,10 @@ struct restore_step {
   [[nodiscard]] bool removes() const noexcept { return verb == action::remove || !removed_parts.empty(); }
 };
 
-/// Plans the steps that turn `current` into `saved`, or that restore only `application`. The steps have been tested in
-/// this order on a copy of `current`, and removals come as late as possible. Fails if no order works, or if an
-/// application has an unfinished rollout whose target is not the saved descriptor.
+/// Plans the steps that give `current` the applications, objects and external nodes of `saved`, or that restore only
+/// `application`. Dynamic adapters, other instances and tokens are not restored. The steps have been tested in this
+/// order on a copy of `current`, and removals come as late as possible. Fails if no order works, or if an application
+/// has an unfinished rollout that is being undone or whose target is not the saved descriptor.
 [[nodiscard]] result<std::vector<restore_step>> plan_restore(const catalog::state& current, const catalog::state& saved,
                                                              const std::optional<std::string>& application = {});
 
