@@ -222,6 +222,20 @@ class StoredKnowledgeTest(test_agent.AgentTest):
         self.server.start().consul.put("service/deregister/w")
         self.agent.wait_health({})
 
+    def test_a_change_of_the_tokens_does_not_stay_unsaved_for_minutes_after_a_failed_write(self):
+        # After writing a file of this size, the agent pauses for more than three minutes.
+        for number in range(64):
+            self.server.consul.register(f"big{number}", Name="big", Meta={f"k{key}": "x" * 500 for key in range(64)})
+        self.agent.wait_health({f"a/big{number}": "passing" for number in range(64)}, "big")
+        self.agent.suspend()
+        self.file.unlink(missing_ok=True)
+        self.file.mkdir()
+        self.agent.resume()
+        self.server.muster("tokens", "create", "new-token", token=self.server.token)
+        self.agent.wait_log("event=knowledge_not_stored")
+        self.file.rmdir()
+        wait_until(lambda: b"new-token" in self.file.read_bytes(), "the token is stored")
+
     def test_a_damaged_file_is_ignored(self):
         self.agent.stop()
         self.file.write_bytes(self.file.read_bytes().replace(b"web", b"wet"))

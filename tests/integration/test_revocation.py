@@ -155,6 +155,18 @@ class RevocationTest(TheftTest):
         self.founder.start("--force")
         self.assert_refused(self.folder / "ca-n", self.founder)
 
+    def test_a_revocation_is_not_lost_if_the_replica_stops_before_it_retries_the_write(self):
+        file = self.founder.data / "registry/revocations"
+        file.unlink(missing_ok=True)
+        file.mkdir()
+        self.assertIn("cannot store it yet", self.revoke("n", status=1))
+        file.rmdir()
+        self.founder.stop()
+        self.slave.kill()
+        shutil.rmtree(self.founder.data / "node")  # which has a copy
+        self.founder.start("--force")
+        self.assert_refused(self.folder / "ca-n", self.founder)
+
     def revoke_and_lose_the_first_answer(self, later_token, status):
         """Revokes `n` through a proxy, which uses `later_token` after the loss."""
         founder, tokens = self.founder, [self.token]

@@ -14,6 +14,8 @@ namespace {
 /// limits the regular saves to less than 1 GB a day, even if the grid changes all the time.
 constexpr duration pause_per_saved_byte = std::chrono::microseconds{100};
 constexpr duration save_pause_max = std::chrono::minutes{5};
+/// A failed save is retried sooner, because it may have contained changed tokens.
+constexpr duration retry_pause_max = std::chrono::seconds{5};
 
 /// Decodes the file. In the older *bare* format, which has no `envelope`, the content is preceded by the byte 1 and
 /// followed by a checksum.
@@ -62,7 +64,8 @@ void knowledge_file::save(const knowledge_pointer& known, const std::optional<se
   if (handed_over) stored.ttls = *handed_over;
   const auto content = encode(stored);
   const auto written = file_.save(content);
-  next_save_at_ = os::now() + std::min(save_pause_max, pause_per_saved_byte * std::ssize(content));
+  const duration pause_max = written ? save_pause_max : retry_pause_max;
+  next_save_at_ = os::now() + std::min(pause_max, pause_per_saved_byte * std::ssize(content));
   saved_ = written ? known : nullptr;
   if (!std::exchange(has_failed_, !written) && !written) {
     log_.write(event{severity::warning, "knowledge_not_stored"}.with(

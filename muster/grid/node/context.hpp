@@ -30,6 +30,7 @@ struct context {
   prng& random;
   instant now{};
   bool is_stopping{false};
+  bool has_stopped{false};  ///< after a stop or for a reload; `effects` are then the node's last
   ready effects{};
   /// Answers to replicas. `node::poll_ready` first reports the changed servers, and then sends these answers.
   std::vector<outgoing> answers{};

@@ -16,7 +16,10 @@ class file_keeper {
 
   void note_change() noexcept { is_stored_ = false; }
   /// Whether `store` should be called now: there are unsaved changes, no write is running, and any retry delay is over.
-  [[nodiscard]] bool is_due() const noexcept { return !is_stored_ && !ticket_ && shared_.now >= retry_at_; }
+  /// A node that has stopped gets no later chance, so it waits for neither; the driver runs the writes in order.
+  [[nodiscard]] bool is_due() const noexcept {
+    return !is_stored_ && (shared_.has_stopped || (!ticket_ && shared_.now >= retry_at_));
+  }
   /// Whether all changes have been written to the file.
   [[nodiscard]] bool is_settled() const noexcept { return is_stored_ && !ticket_; }
   void store(decltype(host_action::content) action);

@@ -379,16 +379,14 @@ void node::advance(const std::string& id) {
 // --- Effects and state ---
 
 ready node::poll_ready(instant now) {
-  if (has_stopped_) return {};
+  if (has_stopped()) return {};
   shared_.now = now;
   while (!deadlines_.empty() && deadlines_.begin()->first <= now) advance(std::string{deadlines_.begin()->second});
   if (reload_deadline_ == instant_never) sessions_.advance();
   if (reload_deadline_ == instant_never && plans_.poll_due(sessions_.hears_source())) {
     for (const auto& [id, plan] : plans_.plans()) assign_stored_plan(plan);
   }
-  grid_.store();
-  plans_.store();
-  revocations_.advance();
+  store_files();
   for (const auto& id : dirty_servers_) servers_.at(id).life_cycle.update_adoption_record();
   settle_assignments();
   send_reports();
@@ -399,12 +397,19 @@ ready node::poll_ready(instant now) {
     if (sessions_.has_link(answer.link)) shared_.effects.messages.push_back(std::move(answer));
   }
   if (may_end()) {
-    has_stopped_ = true;
+    shared_.has_stopped = true;
+    store_files();
     sessions_.close_all();
     shared_.effects.new_links.clear();
   }
   host_.note_actions(shared_.effects.actions.size(), now);
   return std::exchange(shared_.effects, {});
+}
+
+void node::store_files() {
+  grid_.store();
+  plans_.store();
+  revocations_.advance();
 }
 
 /// Acknowledges each assignment once all its servers have applied it or failed. The acknowledgement lists the failures.
@@ -479,7 +484,7 @@ void node::send_reports() {
 }
 
 instant node::next_deadline() const noexcept {
-  if (has_stopped_) return instant_never;
+  if (has_stopped()) return instant_never;
   if (reload_deadline_ != instant_never) return reload_deadline_;
   const auto stuck_at = host_.stuck_at() > shared_.now ? host_.stuck_at() : instant_never;
   return std::min({sessions_.next_deadline(), plans_.next_deadline(), grid_.next_deadline(),

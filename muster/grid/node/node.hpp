@@ -77,7 +77,7 @@ class node {
   /// Whether the node has carried out its first `assignment`, the message in which a replica lists the servers to run.
   [[nodiscard]] bool has_applied_assignment() const noexcept { return has_applied_assignment_; }
   /// Whether the node has stopped. If so, the process may exit once the driver has performed the last effects.
-  [[nodiscard]] bool has_stopped() const noexcept { return has_stopped_; }
+  [[nodiscard]] bool has_stopped() const noexcept { return shared_.has_stopped; }
   /// The error that made the node stop by itself; empty if there is none.
   [[nodiscard]] const std::string& failure() const noexcept { return failure_; }
   /// Returns the status of each server, as of the last `poll_ready`.
@@ -139,6 +139,7 @@ class node {
   void advance(const std::string& id);
 
   void assign_stored_plan(const descriptor::server_plan& plan);
+  void store_files();
   void settle_assignments();
   void send_reports();
   [[nodiscard]] bool may_end() const;
@@ -170,7 +171,6 @@ class node {
   bool has_applied_assignment_{false};
   instant reload_deadline_{instant_never};
   std::vector<link_id> notified_links_;  ///< the links whose replicas have yet to acknowledge the `reload_notice`
-  bool has_stopped_{false};
   std::string failure_;
 };
 

@@ -51,6 +51,17 @@ TEST(a_nodes_grid, is_stored_once_the_disk_has_room_again) {
   EXPECT_EQ(node.stored_grid.value().database, first_database);
 }
 
+TEST(a_nodes_grid, is_not_lost_if_the_node_stops_before_it_retries_the_write) {
+  test_node node;
+  node.failing_step = "store grid";
+  node.connect(/*port=*/1, master_of(first_database, {{"a", proxy_at(1)}}));
+  ASSERT_FALSE(node.stored_grid);
+  node.failing_step.clear();
+  node.core.handle_stop(node.now);
+  node.turn();
+  EXPECT_EQ(node.stored_grid.value().database, first_database);
+}
+
 TEST(a_nodes_grid, is_kept_if_an_emptied_master_starts_before_the_slave) {
   restarted_node node;
   const auto emptied = node.meet("a", /*port=*/1, master_of(second_database, {{"a", proxy_at(1)}}));

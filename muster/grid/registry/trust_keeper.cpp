@@ -147,6 +147,7 @@ void trust_keeper::answer_callers(instant now) {
 void trust_keeper::close() {
   is_closed_ = true;
   answer_callers(instant_never);
+  if (save_failure_) save();
   machines_.save();
 }
 
