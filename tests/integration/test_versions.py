@@ -1,7 +1,9 @@
 """What an update says, how it is taken back, and how it goes on while a machine is away."""
 
+import http.server
 import json
 import subprocess
+import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
@@ -90,6 +92,32 @@ class VersionTest(ProgramTest):
         self.assertEqual(self.arguments(1), ["blue"])
         self.muster("app", "remove", "web")
         self.assertIn("removed meanwhile", api.post(f"/applications/sync?if-tag={tag}", scaled, status=409))
+
+    def test_scaling_at_a_slave_does_not_undo_a_concurrent_update_while_a_replica_is_down(self):
+        slave, other = (self.grid.add_server(name, self.agent).start() for name in "bc")
+        self.run_web("red")
+        other.kill()
+        wait_until(lambda: "slave_missing" in slave.muster("status"), "the slave knows that a replica is down")
+        test = self
+
+        class Proxy(http.server.BaseHTTPRequestHandler):
+            """Lets another update overtake the command's."""
+
+            def do_GET(self):
+                if self.command == "POST":
+                    test.run_web("blue")
+                body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+                code, _, text = slave.request(self.command, self.path, body, Authorization=f"Bearer {test.agent.token}")
+                self.send_response_only(code)
+                self.end_headers()
+                self.wfile.write(text.encode())
+            do_POST = do_GET
+        proxy = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Proxy))
+        threading.Thread(target=proxy.serve_forever, args=(0.01,)).start()
+        self.addCleanup(proxy.shutdown)
+        said = self.muster("run", "web", "--copies", 2, "--agent", f"127.0.0.1:{proxy.server_port}", status=1)
+        self.assertIn("meanwhile", said)
+        self.assertEqual(self.arguments(1), ["blue"])
 
     def test_a_version_that_fails_after_it_has_passed_is_taken_back_with_its_last_lines(self):
         def run_worker(text, *options, status=0):

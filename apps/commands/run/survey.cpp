@@ -125,10 +125,12 @@ result<grid_survey> survey_grid(const operate::api_client& grid, const std::stri
   // Use newer parameters only if all replicas support them, because any replica may forward the request. Only the
   // master knows the version of a replica that is down, so ask it too if necessary.
   const auto replicas = grid.call("GET", {"replicas"});
-  if (!operate::all_run(replicas, catalog::release_with::application_versions)) found.tag.clear();
-  found.stores_strategies =
-      operate::all_run(replicas, catalog::release_with::strategies) ||
-      operate::all_run(grid.call("GET", {"replicas"}, {{"at", "master"}}), catalog::release_with::strategies);
+  const auto all_run = [&](catalog::release release) {
+    return operate::all_run(replicas, release) ||
+           operate::all_run(grid.call("GET", {"replicas"}, {{"at", "master"}}), release);
+  };
+  if (!all_run(catalog::release_with::application_versions)) found.tag.clear();
+  found.stores_strategies = all_run(catalog::release_with::strategies);
   return found;
 }
 
