@@ -68,6 +68,15 @@ class MasterTest(RolloutTest):
         self.assertEqual(self.variables(), ["V=1"])
         self.assertIn("no unfinished rollout", self.muster("app", "undo", "web", status=1))
 
+    def test_a_reload_during_the_last_step_does_not_report_a_complete_rollout_as_failed(self):
+        stop_slowly = "trap 'touch stopping; while [ -e closed ]; do sleep 0.05; done; exit' TERM; ./web & wait"
+        self.muster("run", "slow", "--copies", 2, "--check", "/health", "--", "sh", "-c", stop_slowly)
+        self.gate.touch()
+        command = self.start("run", "slow", "--copies", 1, "--delay", "0s")
+        wait_until((self.folder / "stopping").exists, "the removed copy stops")
+        self.agent.reload()
+        self.assertIn("1 of 1 passing", self.release(command))
+
     def retry(self, *words):
         """Kills a command during its rollout, and starts it again."""
         self.hold(*words).kill()
@@ -80,7 +89,7 @@ class MasterTest(RolloutTest):
             count = len(self.rollouts())
             retry = self.retry(*words)
             for other in ((*self.update, "--env", "V=other"), (*words, "--stable", "1s")):
-                self.assertIn("unfinished rollout", self.muster(*other, status=1))
+                self.assertIn("unfinished rollout; wait until it finishes", self.muster(*other, status=1))
             self.gate.unlink()
             self.assertEqual(retry.wait_end(), 0, retry.errors)
             retry.wait_line(r"(\d) of \1 passing")

@@ -96,7 +96,8 @@ result<sync_application> as_sync_application(const state& current, const update_
   if (before == nullptr) return unknown_application(proposed.update->name);
   if (before->rollout) {
     return fail(errc::conflict,
-                "application `{}' has an unfinished rollout; use `muster app resume` or `muster app undo` first",
+                "application `{}' has an unfinished rollout; wait until it finishes, or if `muster status` shows it as "
+                "interrupted, use `muster app resume` or `muster app undo`",
                 before->id());
   }
   const auto merge = origin == change_origin::proposal ? descriptor::apply_update : descriptor::replay_update;

@@ -118,19 +118,29 @@ void rollout_driver::finish(rollout::ending answers) {
   const auto* logged = state->view.state.rollouts().get(record().id);
   const auto* application = application_in(*state);
   auto& [completed, undone, is_unfinished] = answers;
-  const bool goes_on = is_unfinished && logged != nullptr && logged->content->stage == catalog::rollout_stage::running;
+  const auto is_abandoned_at = [logged, is_abandoned = is_unfinished](catalog::rollout_stage stage) {
+    return is_abandoned && logged != nullptr && logged->content->stage == stage;
+  };
+  const bool goes_on = is_abandoned_at(catalog::rollout_stage::running);
+  const bool is_complete = is_abandoned_at(catalog::rollout_stage::complete);
   if (goes_on) {
     completed = undone =
         fail(errc::outcome_unknown,
              "the rollout will continue when a master accepts changes again ({}); the cause of the pause: {}",
              progress_text(*logged->content), completed.error().message);
+  } else if (is_complete || is_abandoned_at(catalog::rollout_stage::failed)) {
+    // With this error code, a command looks up the result in the rollout's record.
+    completed = undone = fail(errc::outcome_unknown,
+                              "the rollout has ended, but its result is not confirmed ({}); see `muster app rollouts`",
+                              completed.error().message);
   } else if (is_unfinished && application != nullptr && application->rollout) {
     completed = undone =
         fail(completed.error().code,
              "the rollout is interrupted until you run `muster app resume` or `muster app undo` ({}); the cause: {}",
              progress_text(*application->rollout), completed.error().message);
   }
-  if (!completed && !goes_on && (record().switched != 0 || core_.current_direction() == rollout::direction::back)) {
+  const bool has_failed = !completed && !goes_on && !is_complete;
+  if (has_failed && (record().switched != 0 || core_.current_direction() == rollout::direction::back)) {
     owner_.ports_.log.write(event{severity::warning, "rollout_failed"}
                                 .with("application", record().applications.front())
                                 .with("message", completed.error().message));

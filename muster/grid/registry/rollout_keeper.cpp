@@ -93,7 +93,8 @@ void rollout_keeper::update(const requester& caller, const shared_descriptor& ta
     if (application != nullptr && (application->rollout || (driver && !driver->record().is_restart()))) {
       return refuse_after_barrier(
           {errc::conflict,
-           fmt::format("application '{}' has an unfinished rollout; use `muster app resume` or `muster app undo`",
+           fmt::format("application '{}' has an unfinished rollout; wait until it finishes, or if "
+                       "`muster status` shows it as interrupted, use `muster app resume` or `muster app undo`",
                        name)},
           answer);
     }
