@@ -23,6 +23,10 @@ TEST(simulated_grid, gives_the_same_trace_for_the_same_seed) {
 
 TEST(simulated_grid, undid_an_earlier_update_after_a_rejected_one) { EXPECT_EQ(run_seed(725, {}).violation, ""); }
 
+TEST(simulated_grid, drained_a_resumed_node_after_a_replicas_disk_had_hung) {
+  EXPECT_EQ(run_seed(500, {}).violation, "");
+}
+
 // Each search is a test of its own, because together they take minutes.
 
 TEST(simulated_grid, reports_a_grid_that_hides_terms) {

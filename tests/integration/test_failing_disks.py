@@ -2,6 +2,7 @@
 
 import json
 import unittest
+from concurrent.futures import ThreadPoolExecutor, wait
 
 from support.bad_disk import hang_disk, set_disk_fails, with_bad_disk
 from support.damage import failing_reads
@@ -61,6 +62,20 @@ class FailingDiskTest(FoundedGridTest):
             self.assertIn("disk_failing", self.founder.muster("status"))
         self.wait_writable(self.founder, 200)
         self.wait_problems(self.founder)
+
+    def test_commands_that_waited_for_a_hanging_disk_do_not_stop_a_program_much_later(self):
+        self.restart_with_bad_disk(self.founder)
+        api = self.founder.api(self.token)
+        with ThreadPoolExecutor() as pool, hang_disk(self.founder):
+            client = Agent(self.founder.http_port, headers={"X-Consul-Token": self.token})
+            self.addCleanup(client.send("PUT", "catalog/register", {"Node": "x", "Address": "192.0.2.1"}).close)
+            self.founder.wait_for(lambda: "is stuck" in self.founder.request("GET", "/health")[2], "tells of it")
+            commands = [pool.submit(api.post, target, status=503)
+                        for target in ("/nodes/n/drain?force=true", "/servers/web-1/stop")]
+            wait(commands, timeout=12)  # longer than a command may wait
+        for command in commands:
+            self.assertIn("was not executed", command.result())
+        self.assertTrue(is_alive(self.pid))
 
     def test_an_update_stops_no_program_on_a_failing_disk(self):
         self.restart_with_bad_disk(self.agent)

@@ -212,7 +212,8 @@ class administration : public std::enable_shared_from_this<administration> {
   /// Sends the drain command to the node, unless it would cause an outage and is not forced. Runs on the strand.
   void begin_drain(const requester& caller, const std::string& name, node_protocol::drain_node command, bool is_forced,
                    const done& answer);
-  /// Runs `work` on the strand. If the replica has stopped, calls `answer` with an error instead.
+  /// Runs `work` on the strand. If the replica has stopped, or `check_command_age` fails, calls `answer` with an error
+  /// instead.
   void post(const done& answer, std::function<void()> work);
   void command_node(const std::string& name, node_protocol::command command, done answer) const;
   void inspect(const process_name& process, node_protocol::inspection request,

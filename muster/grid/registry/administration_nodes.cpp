@@ -4,6 +4,7 @@
 
 #include "muster/grid/catalog/descriptor/plan.hpp"
 #include "muster/grid/registry/administration.hpp"
+#include "muster/grid/registry/command_age.hpp"
 #include "muster/grid/registry/server_steps.hpp"
 #include "muster/grid/rollout/obstacle.hpp"
 
@@ -183,7 +184,7 @@ void administration::command_server(const std::string& id, node_protocol::comman
     if (origin != deployment::failure_origin::node) return answer(refuse(cause, admin_failure::node_unreachable, name));
     answer(cause.code == errc::not_found ? not_installed(id, name) : refuse(cause, failure_if_refused, id));
   };
-  ports_.service.nodes().send(*node, std::move(command), std::move(on_reply));
+  ports_.service.nodes().send_promptly(*node, std::move(command), std::move(on_reply));
 }
 
 // --- Nodes ---
@@ -273,15 +274,21 @@ void administration::begin_drain(const requester& caller, const std::string& nam
 }
 
 void administration::post(const done& answer, std::function<void()> work) {
-  if (ports_.service.sessions().strand().post([self = shared_from_this(), work = std::move(work)] { work(); })) return;
+  auto& strand = ports_.service.sessions().strand();
+  const auto run = [self = shared_from_this(), &strand, asked_at = strand.now(), answer, work = std::move(work)] {
+    const auto is_recent = check_command_age(strand.now() - asked_at);
+    is_recent ? work() : answer(refuse(is_recent.error()));
+  };
+  if (strand.post(run)) return;
   answer(refuse({errc::unavailable, "this replica is shutting down"}));
 }
 
 void administration::command_node(const std::string& name, node_protocol::command command, done answer) const {
   if (const auto host = host_of({process_kind::node, name}); !host) return answer(tl::unexpected{host.error()});
-  ports_.service.nodes().send(name, std::move(command), [name, answer = std::move(answer)](const auto& outcome) {
-    outcome ? answer({}) : answer(refuse(outcome.error().cause, admin_failure::node_unreachable, name));
-  });
+  ports_.service.nodes().send_promptly(
+      name, std::move(command), [name, answer = std::move(answer)](const auto& outcome) {
+        outcome ? answer({}) : answer(refuse(outcome.error().cause, admin_failure::node_unreachable, name));
+      });
 }
 
 }  // namespace muster::registry

@@ -5,6 +5,7 @@
 
 #include "muster/grid/deployment/node_tracker.hpp"
 #include "muster/grid/node/protocol/histories.hpp"
+#include "muster/grid/registry/command_age.hpp"
 
 namespace muster::registry {
 namespace {
@@ -74,6 +75,16 @@ void node_registry::send(std::string node, node_protocol::command command, reque
                [this, node = std::move(node), command = std::move(command)](deployment::ticket ticket) mutable {
                  tracker_->handle_request(ticket, node, std::move(command), strand_.now());
                });
+}
+
+void node_registry::send_promptly(std::string node, node_protocol::command command, request_done done) {
+  post_request(std::move(done), [this, node = std::move(node), command = std::move(command),
+                                 asked_at = strand_.now()](deployment::ticket ticket) mutable {
+    auto is_recent = check_command_age(strand_.now() - asked_at);
+    if (is_recent) return tracker_->handle_request(ticket, node, std::move(command), strand_.now());
+    deployment::request_failure failure{deployment::failure_origin::replica, std::move(is_recent).error()};
+    run_callback(requests_, ticket, deployment::request_outcome{tl::unexpected{std::move(failure)}});
+  });
 }
 
 void node_registry::set_owner(std::string server, descriptor::server_owner owner) {

@@ -64,6 +64,8 @@ class node_registry {
   /// seconds if the node does not answer pings. A responsive node may take as long as the server's timeouts to start or
   /// stop a server.
   void send(std::string node, node_protocol::command command, request_done done);
+  /// Like `send`, but fails without sending if the strand gets to the command too late (see `check_command_age`).
+  void send_promptly(std::string node, node_protocol::command command, request_done done);
 
   /// Records that a client's session has allocated or released a server. The server's node gets the server's updated
   /// configuration (`server_plan`) before any later command.
