@@ -2,7 +2,7 @@
 
 set(MUSTER_FORWARDING_DIR ${PROJECT_BINARY_DIR}/forwarding)
 # Each release has installed all include paths of the releases before it.
-set(MUSTER_RELEASED_HEADERS_FILE ${PROJECT_SOURCE_DIR}/tests/released/0.7.0/headers.txt)
+set(MUSTER_RELEASED_HEADERS_FILE ${PROJECT_SOURCE_DIR}/tests/released/0.8.0/headers.txt)
 
 # Each row has the start of released paths below muster/, and what it has become. They apply in this order, so a path of
 # an early release moves several times.

@@ -201,7 +201,7 @@ class InstallTest(unittest.TestCase):
         included = {name for header in installed
                     for name in re.findall(r'#include "(muster/.*)"', read(self.prefix, "include", header))}
         named = set(re.findall(r"muster/\S+\.hpp", read(SOURCES, "docs/Doxyfile")))
-        released = set(re.findall(r"muster/\S+\.hpp", read(SOURCES, "tests/released/0.7.0/headers.txt")))
+        released = set(re.findall(r"muster/\S+\.hpp", read(SOURCES, "tests/released/0.8.0/headers.txt")))
         self.assertEqual(installed, included | named | released)
 
     def test_a_message_may_have_a_nested_type_reply_with_a_c_array(self):
