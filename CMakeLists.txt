@@ -8,7 +8,7 @@ endforeach()
 if(NOT DEFINED CMAKE_PROJECT_VERSION)
   set(whole_has_no_version ON)
 endif()
-project(muster VERSION 0.8.0 LANGUAGES NONE
+project(muster VERSION 0.9.0 LANGUAGES NONE
         DESCRIPTION "A service registry for C++ and Ice systems")
 if(NOT CMAKE_SYSTEM_NAME STREQUAL "Linux")
   message(FATAL_ERROR "Muster is Linux only, and this build is for ${CMAKE_SYSTEM_NAME}.")

@@ -13,7 +13,7 @@ import unittest
 SOURCES = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BUILD = os.environ["MUSTER_BUILD"]
 CPACK = ["cpack", "--config", os.path.join(BUILD, "CPackConfig.cmake")]
-TARBALL = f"muster-0.8.0-linux-{os.uname().machine}"
+TARBALL = f"muster-0.9.0-linux-{os.uname().machine}"
 # The tests build this program against the package libmuster-dev. It is small, so it compiles quickly. It still needs a
 # static library and headers from the package, and every header that these headers include.
 CONSUMER = """#include <muster/base/error.hpp>
@@ -88,7 +88,7 @@ class PackagesTest(unittest.TestCase):
     def test_there_are_two_packages_of_one_version(self):
         architecture = run("dpkg", "--print-architecture").strip()
         self.assertEqual({name: os.path.basename(package) for name, package in self.packages.items()},
-                         {name: f"{name}_0.8.0_{architecture}.deb" for name in ("muster", "libmuster-dev")})
+                         {name: f"{name}_0.9.0_{architecture}.deb" for name in ("muster", "libmuster-dev")})
 
     def test_muster_has_the_program_a_man_page_systemd_units_and_examples(self):
         files = {path: mode for path, mode in self.files("muster").items() if "/muster/docs/" not in path}
@@ -123,7 +123,7 @@ class PackagesTest(unittest.TestCase):
             "/usr/share/zsh/vendor-completions/_muster": "-rw-r--r--",
             **{path: "-rw-r--r--" for path in self.files("muster") if "/man1/muster-" in path},
         })
-        self.assertIn("muster 0.8.0", run(self.root + "/usr/bin/muster", "--version"))
+        self.assertIn("muster 0.9.0", run(self.root + "/usr/bin/muster", "--version"))
 
     def test_muster_has_the_whole_manual(self):
         run("diff", "--recursive", "--exclude=Doxyfile", SOURCES + "/docs", self.root + "/usr/share/doc/muster/docs")

@@ -209,7 +209,7 @@ class PackageTest(UnitTests, MachineTest):
         self.assertIn(version, self.machine.run("muster nodes list"))
         self.install_unattended("/root/new.deb")
         self.machine.run(f"systemctl reload {AGENT}")
-        self.assertEqual(self.machine.run(f"/proc/{pids[0]}/exe --version"), "muster 0.8.0")
+        self.assertEqual(self.machine.run(f"/proc/{pids[0]}/exe --version"), "muster 0.9.0")
         wait_until(lambda: self.machine.run("muster servers list").count(" active ") == 2, "the agent has them again")
         self.assertEqual(self.pids(), pids)
         self.assertEqual(self.machine.run(f"cat /etc/default/{AGENT}"), f"OPTIONS={OPTIONS}")
