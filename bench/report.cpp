@@ -101,6 +101,12 @@ double median(std::vector<double> samples) {
   return samples.size() % 2 == 1 ? samples[half] : (samples[half - 1] + samples[half]) / 2;
 }
 
+double geometric_mean(const std::vector<double>& samples) {
+  double log_sum = 0;
+  for (const double sample : samples) log_sum += std::log(sample);
+  return std::exp(log_sum / static_cast<double>(samples.size()));
+}
+
 double quantile(std::vector<double> samples, double fraction) {
   if (samples.empty()) throw std::runtime_error{"no call was answered during the measurement"};
   const auto rank = std::max(std::ceil(fraction * static_cast<double>(samples.size())), 1.0);

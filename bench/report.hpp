@@ -8,6 +8,8 @@
 namespace muster::bench {
 
 [[nodiscard]] double median(std::vector<double> samples);
+/// The samples must be positive, and there must be at least one.
+[[nodiscard]] double geometric_mean(const std::vector<double>& samples);
 /// The smallest sample x such that at least `fraction` of all samples are at or below x. `fraction` is in (0, 1].
 [[nodiscard]] double quantile(std::vector<double> samples, double fraction);
 

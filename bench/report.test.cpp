@@ -13,6 +13,11 @@ TEST(median, is_the_middle_sample_or_the_mean_of_the_two_middle_samples) {
   EXPECT_DOUBLE_EQ(median({9, 1, 5}), 5);
 }
 
+TEST(geometric_mean, lets_a_gain_cancel_a_loss_by_the_same_factor) {
+  EXPECT_NEAR(geometric_mean({4, 0.25}), 1, 1e-12);
+  EXPECT_NEAR(geometric_mean({1, 2, 4}), 2, 1e-12);
+}
+
 TEST(quantile, is_the_smallest_sample_with_the_given_fraction_of_samples_at_or_below_it) {
   EXPECT_DOUBLE_EQ(quantile({10, 20, 30, 40}, 0.5), 20);
   EXPECT_DOUBLE_EQ(quantile({10, 20, 30, 40}, 0.99), 40);

@@ -66,23 +66,12 @@ std::int64_t time_actor_starts(actor_system& system, std::uint64_t count) {
   });
 }
 
-std::int64_t time_ping_pong(actor_system& system, const actor_ref<local_request>& answerer, std::uint64_t count) {
-  const countdown done;
-  const auto player = system.spawn<work>("", [=](actor_context<work>& self, work remaining) {
-    remaining.number == 0 ? done.count() : answerer.tell({remaining.number - 1, self.self()});
-  });
-  return time_until(done, [&] { player.tell({count}); });
-}
-
 }  // namespace
 
 std::int64_t run_local_case(muster_node& node, std::string_view name, std::uint64_t count, service_actors kind) {
   muster_library library{node, kind};
   if (name == "start-actors") return time_actor_starts(node.system(), count);
-  if (name == "ping-pong") return time_ping_pong(node.system(), library.spawn_answerer(), count);
   if (name == "local-asks") return time_asks(node.system(), library.spawn_answerer(), count);
-  if (name == "many-to-one") return time_many_to_one(library, count);
-  if (name == "parallel-work") return parallel_speed_up(library, count);
   if (name == "busy-sender") return latency_beside_busy_sender(library, count);
   throw std::runtime_error{"there is no case " + std::string{name}};
 }

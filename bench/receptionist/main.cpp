@@ -33,7 +33,7 @@ const std::vector<receptionist_measurement>& all_receptionist_measurements() {
       {"guests", "a guest's whole life, its asks beside a member's, and 1,000 idle guests", measure_guests},
       {"remote-messages", "round trips, asks and a stream of messages between two processes", measure_remote_messages},
       {"remote-tls", "round trips and a stream of messages between two processes, with mutual TLS", measure_remote_tls},
-      {"local-actors", "registered actors within a process, compared with plain ones, CAF and SObjectizer",
+      {"local-actors", "ten workloads, asks, latency and spawning within a process, compared with CAF and SObjectizer",
        measure_local_actors},
       {"growth", "the time per open ask, child, watcher and timer, with 20,000 and 200,000", measure_growth},
       {"threads", "threads of an idle node beyond its pool", measure_threads},
@@ -42,7 +42,7 @@ const std::vector<receptionist_measurement>& all_receptionist_measurements() {
       {"loss", "kill -9 of a node with 10 and 200,000 registrations", measure_loss},
       {"idle", "traffic of an idle node with 1,000 and 100,000 registrations", measure_idle_traffic},
       {"memory", "memory per registration, local and remote", measure_memory},
-      {"messages", "tell and ping-pong within a process, compared with a post to a strand", measure_messages},
+      {"messages", "tell from a thread outside the pool, compared with a post to a strand", measure_messages},
       {"path-router", "a message through a path router, compared with a direct ref", measure_path_router},
       {"topic", "the frames of a message to 1,000 subscribers on four nodes", measure_topic},
       {"overload", "a service at twice its capacity, and after a stall, with callers that retry", measure_overload},
@@ -117,13 +117,18 @@ std::optional<int> read_arguments(int argc, char** argv, arguments& out) {
 
 /// Adds the library and prints its version, if its program was built.
 void add_library(receptionist_context& env, const std::string& name, const std::vector<std::string>& settings) {
-  const auto program = std::filesystem::path{env.own_program}.parent_path() / ("bench-" + name);
+  const auto program = env.sibling_program("bench-" + name);
   if (!std::filesystem::exists(program)) {
     fmt::print("Left out: {}, because CMake has not found it; add its installation to CMAKE_PREFIX_PATH\n", name);
     return;
   }
-  peer_process probe{name, {program.string(), settings.front()}, env.folder.make(name) / "log"};
-  env.libraries.push_back({probe.ask_text("version"), program.string(), settings, /*has_network=*/name == "caf"});
+  peer_process probe{name, {program, settings.front()}, env.folder.make(name) / "log"};
+  env.libraries.push_back({.name = name,
+                           .version = probe.ask_text("version"),
+                           .program = program,
+                           .settings = settings,
+                           .has_network = name == "caf",
+                           .has_asks = name == "caf"});
   fmt::print("Compared with {}\n", env.libraries.back().version);
 }
 

@@ -9,13 +9,14 @@
 #include <fmt/format.h>
 
 #include "bench/interleaved.hpp"
+#include "bench/receptionist/core_distance.hpp"
 #include "bench/receptionist/measures.hpp"
 
 namespace muster::bench {
 namespace {
 
 struct local_case {
-  enum class figure : std::uint8_t { rate, speed_up, latency };
+  enum class figure : std::uint8_t { rate, latency };
 
   std::string_view label;
   std::string_view command;
@@ -35,10 +36,6 @@ row empty_row(const local_case& entry) {
   row line{.measurement = "local-actors", .label = std::string{entry.label}, .unit = "1/s"};
   switch (entry.kind) {
     case local_case::figure::rate: line.targets = {at_least(0.85, times_constant)}; break;
-    case local_case::figure::speed_up:
-      line.unit = "times";
-      line.targets = {at_least(1.8, absolute)};
-      break;
     case local_case::figure::latency:
       line.unit = "µs";
       line.targets = {at_most(100, absolute)};
@@ -59,7 +56,9 @@ void measure_local_case(receptionist_context& env, const local_case& entry) {
     for (const std::string& setting : library.settings) others.push_back({&library, setting});
   }
   row line = empty_row(entry);
+  core_distance cores;
   interleaved(env.rounds, others.size() + (entry.has_services ? 2 : 1), [&](std::size_t n) {
+    cores.sample();
     if (n < others.size()) {
       const actor_library& library = *others[n].library;
       peer_process other{library.version, {library.program, others[n].setting}, env.folder.make("library") / "log"};
@@ -86,6 +85,7 @@ void measure_local_case(receptionist_context& env, const local_case& entry) {
     line.remark = fmt::format("limit: {}, {}", library.version, best.setting);
     env.rows.push_back(line);
   }
+  env.rows.push_back(cores.as_row(line.measurement, line.label, env.rounds));
 }
 
 struct crowd {
@@ -102,10 +102,8 @@ double ns_per_item(peer_process& node, std::string_view command, std::size_t cou
 
 void measure_local_actors(receptionist_context& env) {
   using enum local_case::figure;
-  measure_local_case(env, {"round trips to a registered actor", "ping-pong", 500'000});
+  measure_workloads(env);
   measure_local_case(env, {"asks of a registered actor, one at a time", "local-asks", 300'000});
-  measure_local_case(env, {"messages from 100 senders to one registered actor", "many-to-one", 1'000'000});
-  measure_local_case(env, {"speed-up of parallel work on 8 registered actors", "parallel-work", 400, speed_up});
   measure_local_case(env, {"a message whose sender stays busy, p50", "busy-sender", 50, latency});
   measure_local_case(env, {"spawning a million actors", "start-actors", 1'000'000, rate, /*has_services=*/false});
 }

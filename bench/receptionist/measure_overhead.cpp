@@ -11,8 +11,8 @@
 #include <fmt/format.h>
 
 #include "bench/interleaved.hpp"
-#include "bench/receptionist/actor_workloads.hpp"
 #include "bench/receptionist/measures.hpp"
+#include "bench/receptionist/outside_sender.hpp"
 
 namespace muster::bench {
 
@@ -109,17 +109,16 @@ void measure_memory(receptionist_context& env) {
 }
 
 void measure_messages(receptionist_context& env) {
-  for (const auto& entry : all_actor_workloads()) {
-    for (const std::size_t threads : {std::size_t{1}, std::size_t{2}}) {
-      row line{.measurement = "messages",
-               .label = fmt::format("{}, {} thread{}", entry.label, threads, threads == 1 ? "" : "s"),
-               .unit = std::string{entry.unit},
-               .targets = {at_least(0.7, times_constant)}};
-      interleaved(env.rounds, 2, [&](std::size_t n) {
-        (n == 0 ? line.muster : line.constant).push_back((n == 0 ? entry.actor_rate : entry.baseline_rate)(threads));
-      });
-      env.rows.push_back(std::move(line));
-    }
+  for (const std::size_t threads : {std::size_t{1}, std::size_t{2}}) {
+    row line{.measurement = "messages",
+             .label = fmt::format("tell, from outside the actor system to an actor, {} thread{}", threads,
+                                  threads == 1 ? "" : "s"),
+             .unit = "messages/s",
+             .targets = {at_least(0.7, times_constant)}};
+    interleaved(env.rounds, 2, [&](std::size_t n) {
+      n == 0 ? line.muster.push_back(tell_from_outside(threads)) : line.constant.push_back(post_from_outside(threads));
+    });
+    env.rows.push_back(std::move(line));
   }
 }
 

@@ -31,6 +31,8 @@ void measure_threads(receptionist_context& env);
 // measure_actors.cpp
 void measure_local_actors(receptionist_context& env);
 void measure_growth(receptionist_context& env);
+// measure_workloads.cpp
+void measure_workloads(receptionist_context& env);  ///< a part of `measure_local_actors`
 // measure_reads.cpp
 void measure_reads(receptionist_context& env);
 void measure_throughput(receptionist_context& env);

@@ -37,8 +37,8 @@ namespace muster::bench {
 ///     asks N             asks that `echo` actor N times; returns nanoseconds and TCP segments (muster only)
 ///     integers N         sends N integers to the node of that actor; returns the bytes on the wire (muster only)
 ///     registered CASE N  runs a case with local actors whose services are registered (muster only). The cases are
-///                        `start-actors`, `ping-pong` and `local-asks`, which return the nanoseconds for N of them, and
-///                        `many-to-one`, `parallel-work` and `busy-sender` (local_cases.hpp)
+///                        `start-actors` and `local-asks`, which return the nanoseconds for N of them, and
+///                        `busy-sender` (local_cases.hpp)
 ///     plain CASE N       the same without registering (muster only)
 ///     version            returns the release of Erlang/OTP (pg only)
 ///     holder             registers an actor for the next two commands of another node (crowds.hpp, muster only)

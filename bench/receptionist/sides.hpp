@@ -44,12 +44,14 @@ class pg_environment {
   process epmd_;
 };
 
-/// Another actor library, whose side is a program in peers/.
+/// Another actor library, whose side is a program in peers/ and one in bench/workloads/peers/.
 struct actor_library {
+  std::string name;     ///< such as "caf"
   std::string version;  ///< such as "CAF 1.1.0"
   std::string program;
-  std::vector<std::string> settings;  ///< the program takes one of them; each row shows the best
+  std::vector<std::string> settings;  ///< each program takes one of them; each row shows the best
   bool has_network{false};
+  bool has_asks{false};  ///< whether it has requests with a reply and a timeout
 };
 
 /// The inputs and outputs of a measurement.
@@ -65,6 +67,10 @@ struct receptionist_context {
   std::vector<row> rows{};
 
   [[nodiscard]] std::size_t scaled(std::size_t count) const noexcept { return quick ? count / 10 : count; }
+  /// The path of a program in the same directory as this one.
+  [[nodiscard]] std::string sibling_program(const std::string& name) const {
+    return std::filesystem::path{own_program}.replace_filename(name);
+  }
 };
 
 /// A cluster of either Erlang or Muster nodes. Each node is a process. The nodes are named a, b, c and so on.

@@ -67,10 +67,6 @@ caf::behavior answerer() {
   return {[](std::uint64_t number) { return number; }};
 }
 
-caf::behavior player(caf::event_based_actor* self, const caf::actor& partner, const countdown& done) {
-  return {[=](std::uint64_t remaining) { remaining == 0 ? done.count() : self->mail(remaining - 1).send(partner); }};
-}
-
 /// The references must outlive the asks.
 void ask_repeatedly(caf::event_based_actor* self, const caf::actor& target, std::uint64_t remaining,
                     const countdown& done) {
@@ -104,10 +100,6 @@ class caf_library {
     return time_until(started, [&] {
       for (std::uint64_t i = 0; i < count; ++i) actors_.push_back(system_.spawn(idle_actor, started));
     });
-  }
-  std::int64_t time_ping_pong(std::uint64_t count) {
-    const countdown done;
-    return time_until(done, [&] { tell(keep(system_.spawn(player, system_.spawn(answerer), done)), count); });
   }
   std::int64_t time_asks(std::uint64_t count) {
     const countdown done;

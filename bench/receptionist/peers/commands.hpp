@@ -27,10 +27,7 @@ template <typename Library>
     };
   };
   add("start-actors", &Library::time_actor_starts);
-  add("ping-pong", &Library::time_ping_pong);
   add("local-asks", &Library::time_asks);
-  add("many-to-one", &time_many_to_one<Library>);
-  add("parallel-work", &parallel_speed_up<Library>);
   add("busy-sender", &latency_beside_busy_sender<Library>);
   for (std::string line; std::getline(std::cin, line);) {
     std::istringstream words{line};

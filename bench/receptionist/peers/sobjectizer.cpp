@@ -73,9 +73,20 @@ class sobjectizer_library {
       for (std::uint64_t i = 0; i < count; ++i) start<idle_agent>(started);
     });
   }
-  std::int64_t time_ping_pong(std::uint64_t count) { return time_requests(count, /*has_timeout=*/false); }
   /// SObjectizer has no ask. Its stand-in is a message and a timer, which matches no answer to its request.
-  std::int64_t time_asks(std::uint64_t count) { return time_requests(count, /*has_timeout=*/true); }
+  std::int64_t time_asks(std::uint64_t count) {
+    using namespace std::chrono_literals;
+    const countdown done;
+    const ref answerer =
+        start_function<request>([](so_5::agent_t&, const request& asked) { tell(asked.reply_to, asked.number); });
+    const ref player = start_function<std::uint64_t>(
+        [=, timer = so_5::timer_id_t{}](so_5::agent_t& self, std::uint64_t remaining) mutable {
+          if (remaining == 0) return done.count();
+          timer = so_5::send_periodic<timed_out>(self, 30s, 0s);  // cancels the previous one
+          so_5::send<request>(answerer, remaining - 1, self.so_direct_mbox());
+        });
+    return time_until(done, [&] { tell(player, count); });
+  }
 
  private:
   /// Each agent has its own cooperation, so that it can stop alone, as in the other libraries.
@@ -87,20 +98,6 @@ class sobjectizer_library {
   template <typename Message, typename Handler>
   ref start_function(const Handler& handler) {
     return start<function_agent<Message, Handler>>(handler);
-  }
-
-  std::int64_t time_requests(std::uint64_t count, bool has_timeout) {
-    using namespace std::chrono_literals;
-    const countdown done;
-    const ref answerer =
-        start_function<request>([](so_5::agent_t&, const request& asked) { tell(asked.reply_to, asked.number); });
-    const ref player = start_function<std::uint64_t>(
-        [=, timer = so_5::timer_id_t{}](so_5::agent_t& self, std::uint64_t remaining) mutable {
-          if (remaining == 0) return done.count();
-          if (has_timeout) timer = so_5::send_periodic<timed_out>(self, 30s, 0s);  // cancels the previous one
-          so_5::send<request>(answerer, remaining - 1, self.so_direct_mbox());
-        });
-    return time_until(done, [&] { tell(player, count); });
   }
 
   so_5::wrapped_env_t system_{

@@ -1,0 +1,24 @@
+# The programs that README.md describes. Tests run bench-workloads, so this folder is configured even without
+# MUSTER_BENCH and without Ice's run time, and it uses nothing else in bench/.
+add_library(muster_workload_program STATIC EXCLUDE_FROM_ALL catalog.cpp program.cpp run.cpp)
+target_include_directories(muster_workload_program PUBLIC ${PROJECT_SOURCE_DIR})
+target_link_libraries(muster_workload_program PUBLIC fmt::fmt Threads::Threads PRIVATE muster_warnings)
+
+add_library(muster_workloads STATIC EXCLUDE_FROM_ALL muster_workloads.cpp)
+target_link_libraries(muster_workloads PUBLIC muster_workload_program PRIVATE
+    muster_warnings muster_receptionist muster_os)
+
+add_executable(bench-workloads EXCLUDE_FROM_ALL main.cpp)
+target_link_libraries(bench-workloads PRIVATE muster_warnings muster_workloads)
+
+add_executable(bench-workloads-locks EXCLUDE_FROM_ALL locks.main.cpp lock_counter.cpp)
+target_link_libraries(bench-workloads-locks PRIVATE muster_warnings muster_workloads ${CMAKE_DL_LIBS})
+
+# These are tests of the thread pool, so they are named like its other tests, which the stage tsan-actors runs.
+foreach(setting plain registered)
+  foreach(threads 1 2 16)
+    muster_test_command(os.workloads.${setting}_threads_${threads} NEEDS bench-workloads
+        COMMAND bench-workloads all --small --threads ${threads} --setting ${setting}
+        PROPERTIES LABELS os TIMEOUT 300 PROCESSORS ${MUSTER_SLOTS_PARALLEL})
+  endforeach()
+endforeach()
