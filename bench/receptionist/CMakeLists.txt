@@ -34,3 +34,10 @@ if(sobjectizer_FOUND AND sobjectizer_VERSION VERSION_GREATER_EQUAL 5.8)
   muster_bench_actor_library(sobjectizer
       $<IF:$<TARGET_EXISTS:sobjectizer::StaticLib>,sobjectizer::StaticLib,sobjectizer::SharedLib>)
 endif()
+
+# gRPC is optional too: install libgrpc++-dev and libprotobuf-dev. Debian's CMake package for gRPC would also require
+# the code generator, which this program does not need.
+pkg_check_modules(GRPC QUIET IMPORTED_TARGET grpc++ protobuf)
+if(GRPC_FOUND)
+  muster_bench_peer(bench-grpc peers/grpc.cpp PkgConfig::GRPC)
+endif()

@@ -1,6 +1,6 @@
 // ./dev bench receptionist: compares Muster's receptionist with Erlang's pg (process groups) on one machine. This
 // program starts all nodes. A Muster node is this same program, run with --peer; an Erlang node runs pg_peer.erl.
-// Some measurements also compare with CAF and SObjectizer, whose sides are the programs in peers/.
+// Some measurements also compare with CAF, SObjectizer and gRPC, whose sides are the programs in peers/.
 #include <signal.h>
 
 #include <algorithm>
@@ -63,7 +63,7 @@ struct arguments {
   int rounds = 5;
   std::filesystem::path json;
   std::filesystem::path directory = std::filesystem::temp_directory_path();
-  std::vector<std::string> products{"pg", "muster", "caf", "sobjectizer"};
+  std::vector<std::string> products{"pg", "muster", "caf", "sobjectizer", "grpc"};
   std::filesystem::path pg_source = MUSTER_BENCH_PG_SOURCE;
   muster_node_options peer;
   bool is_raw_peer = false;  ///< run only the cluster transport, as a baseline for the "one-change" measurement
@@ -93,7 +93,7 @@ std::optional<int> read_arguments(int argc, char** argv, arguments& out) {
       ->check(CLI::ExistingDirectory)
       ->capture_default_str();
   app.add_option("--products", out.products, "Measure only these products")
-      ->check(CLI::IsMember({"pg", "muster", "caf", "sobjectizer"}))
+      ->check(CLI::IsMember({"pg", "muster", "caf", "sobjectizer", "grpc"}))
       ->delimiter(',');
   app.add_option("--pg-source", out.pg_source, "The source file of the Erlang nodes")
       ->check(CLI::ExistingFile)
@@ -132,6 +132,17 @@ void add_library(receptionist_context& env, const std::string& name, const std::
   fmt::print("Compared with {}\n", env.libraries.back().version);
 }
 
+/// Adds gRPC and prints its version, if its program was built.
+void add_grpc(receptionist_context& env) {
+  const auto program = env.sibling_program("bench-grpc");
+  if (!std::filesystem::exists(program)) {
+    fmt::print("Left out: grpc, because CMake has not found it; install libgrpc++-dev and libprotobuf-dev\n");
+    return;
+  }
+  env.grpc_version = peer_process{"grpc", {program}, env.folder.make("grpc") / "log"}.ask_text("version");
+  fmt::print("Compared with {}\n", env.grpc_version);
+}
+
 int measure(const arguments& args, const std::string& command) {
   work_directory folder{args.directory};
   receptionist_context env{.rounds = args.rounds,
@@ -145,6 +156,8 @@ int measure(const arguments& args, const std::string& command) {
       add_library(env, name, {"stealing", "sharing"});
     } else if (name == "sobjectizer") {
       add_library(env, name, {"eager", "lazy"});
+    } else if (name == "grpc") {
+      add_grpc(env);
     } else if (name == "pg") {
       env.sides.push_back(side::pg);
       fmt::print("Compared with Erlang/OTP {}\n", peer_group{env, side::pg, /*count=*/1}[0].ask_text("version"));

@@ -1,4 +1,5 @@
 #include <filesystem>
+#include <functional>
 #include <iterator>
 #include <map>
 #include <string>
@@ -8,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "bench/interleaved.hpp"
+#include "bench/receptionist/core_distance.hpp"
 #include "bench/receptionist/measures.hpp"
 
 namespace muster::bench {
@@ -22,6 +24,13 @@ double thread_count_of(peer_process& node) {
 double ns_per_message(peer_process& sender, std::size_t bursts, std::size_t size, std::size_t unanswered_max) {
   const auto total_ns = sender.ask(fmt::format("bursts {} {} {}", bursts, size, unanswered_max)).at(0);
   return static_cast<double>(total_ns) / static_cast<double>(bursts * size);
+}
+
+/// Returns the mean nanoseconds of an ask in the command `payload-asks`, after a warm-up.
+double ns_per_payload_ask(peer_process& sender, std::size_t count, std::size_t payload_bytes) {
+  sender.ask(fmt::format("payload-asks {} {}", count / 10, payload_bytes));
+  const auto total_ns = sender.ask(fmt::format("payload-asks {} {}", count, payload_bytes)).at(0);
+  return static_cast<double>(total_ns) / static_cast<double>(count);
 }
 
 /// The samples of one product.
@@ -39,6 +48,12 @@ struct remote_samples {
     ask_us.push_back(static_cast<double>(totals.at(0)) / static_cast<double>(count) / 1e3);
     ask_segments.push_back(static_cast<double>(totals.at(1)) / static_cast<double>(count));
   }
+  void add_small_asks(const receptionist_context& env, peer_process& sender) {
+    small_ask_us.push_back(ns_per_payload_ask(sender, env.scaled(10'000), /*payload_bytes=*/100) / 1e3);
+  }
+  void add_large_asks(const receptionist_context& env, peer_process& sender) {
+    large_ask_rate.push_back(1e9 / ns_per_payload_ask(sender, env.scaled(300), /*payload_bytes=*/1'000'000));
+  }
   void add_integers(const receptionist_context& env, peer_process& sender) {
     const auto count = env.scaled(100'000);
     const auto total_bytes = sender.ask(fmt::format("integers {}", count)).at(0);
@@ -49,6 +64,8 @@ struct remote_samples {
   std::vector<double> stream_rate;
   std::vector<double> ask_us;
   std::vector<double> ask_segments;
+  std::vector<double> small_ask_us;
+  std::vector<double> large_ask_rate;
   std::vector<double> integer_bytes;
 };
 
@@ -86,7 +103,7 @@ const std::map<std::string, std::vector<std::string>>& erlang_settings() {
   return flags_by_name;
 }
 
-/// Two connected processes that form no cluster: those of CAF, or of bare TCP.
+/// Two connected processes that form no cluster: those of CAF, of gRPC, or of bare TCP.
 struct connected_pair {
   connected_pair(receptionist_context& env, const std::string& name, const std::vector<std::string>& command)
       : sender{name + " a", command, env.folder.make(name) / "log"},
@@ -104,8 +121,10 @@ struct remote_comparison {
     nodes[1].ask("echo");
     own.add_round_trip(env, nodes[0]);
     own.add_asks(env, nodes[0]);
+    own.add_small_asks(env, nodes[0]);
     own.add_stream(env, nodes[0]);
     own.add_integers(env, nodes[0]);
+    own.add_large_asks(env, nodes[0]);
   }
   void sample_erlang(receptionist_context& env) {
     for (const auto& [setting, flags] : erlang_settings()) {
@@ -118,6 +137,13 @@ struct remote_comparison {
   void sample_bare_tcp(receptionist_context& env) {
     connected_pair pair{env, "tcp", {env.own_program, "--tcp-peer"}};
     bare_tcp.add_round_trip(env, pair.sender);
+    bare_tcp.add_small_asks(env, pair.sender);
+  }
+  void sample_grpc(receptionist_context& env) {
+    if (env.grpc_version.empty()) return;
+    grpc_remark = "limit: " + env.grpc_version;
+    connected_pair pair{env, "grpc", {env.sibling_program("bench-grpc")}};
+    grpc.add_large_asks(env, pair.sender);
   }
   void sample_caf(receptionist_context& env) {
     for (const actor_library& library : env.libraries) {
@@ -137,6 +163,8 @@ struct remote_comparison {
   std::map<std::string, remote_samples> caf_by_setting;
   std::string caf_remark;
   remote_samples bare_tcp;
+  remote_samples grpc;
+  std::string grpc_remark;
 };
 
 std::vector<row> remote_comparison::rows() const {
@@ -179,6 +207,20 @@ std::vector<row> remote_comparison::rows() const {
        .unit = "segments",
        .muster = own.ask_segments},
       {.measurement = measurement,
+       .label = "`ask` of 100 bytes to another process, mean",
+       .unit = "µs",
+       .muster = own.small_ask_us,
+       .constant = bare_tcp.small_ask_us,
+       .targets = {at_most(1.6, times_constant)},
+       .remark = "limit: bare TCP"},
+      {.measurement = measurement,
+       .label = "asks of 1 MB to another process, one at a time",
+       .unit = "1/s",
+       .muster = own.large_ask_rate,
+       .constant = grpc.large_ask_rate,
+       .targets = {at_least(1.5, times_constant)},
+       .remark = grpc_remark},
+      {.measurement = measurement,
        .label = "an integer on the wire",
        .unit = "bytes",
        .muster = own.integer_bytes,
@@ -190,13 +232,18 @@ std::vector<row> remote_comparison::rows() const {
 
 void measure_remote_messages(receptionist_context& env) {
   remote_comparison comparison;
-  interleaved(env.rounds, env.sides.size() + 2, [&](std::size_t n) {
-    if (n < env.sides.size()) {
-      return env.sides[n] == side::pg ? comparison.sample_erlang(env) : comparison.sample_muster(env);
-    }
-    n == env.sides.size() ? comparison.sample_bare_tcp(env) : comparison.sample_caf(env);
+  std::vector<void (remote_comparison::*)(receptionist_context&)> samplers{
+      &remote_comparison::sample_caf, &remote_comparison::sample_grpc, &remote_comparison::sample_bare_tcp};
+  for (const side contender : env.sides) {
+    samplers.push_back(contender == side::pg ? &remote_comparison::sample_erlang : &remote_comparison::sample_muster);
+  }
+  core_distance cores;
+  interleaved(env.rounds, samplers.size(), [&](std::size_t n) {
+    cores.sample();
+    std::invoke(samplers[n], comparison, env);
   });
   for (auto& line : comparison.rows()) env.rows.push_back(std::move(line));
+  env.rows.push_back(cores.as_row("remote-messages", "remote messages", env.rounds));
 }
 
 void measure_remote_tls(receptionist_context& env) {

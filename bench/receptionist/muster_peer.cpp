@@ -184,6 +184,9 @@ void muster_peer::add_actor_commands() {
     const auto totals = time_remote_asks(node_, count_in(args));
     return numbers{totals.elapsed_ns, totals.tcp_segments};
   };
+  commands_["payload-asks"] = [this](const words& args) {
+    return numbers{time_payload_asks(node_, std::stoull(args.at(1)), std::stoull(args.at(2)))};
+  };
   commands_["integers"] = [=, this](const words& args) {
     return numbers{count_bytes_of_integers(node_, count_in(args))};
   };

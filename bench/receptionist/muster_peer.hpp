@@ -35,6 +35,7 @@ namespace muster::bench {
 ///     bursts N M K       sends N bursts of M messages to the `echo` actor of another node, which answers each burst;
 ///                        at most K bursts are unanswered; returns nanoseconds
 ///     asks N             asks that `echo` actor N times; returns nanoseconds and TCP segments (muster only)
+///     payload-asks N B   asks that node N times, with B bytes each way; returns nanoseconds (muster only)
 ///     integers N         sends N integers to the node of that actor; returns the bytes on the wire (muster only)
 ///     registered CASE N  runs a case with local actors whose services are registered (muster only). The cases are
 ///                        `start-actors` and `local-asks`, which return the nanoseconds for N of them, and

@@ -7,8 +7,8 @@
 
 namespace muster::bench {
 
-/// Registers an actor that takes numbered messages, and answers those that ask for it. Also registers an actor
-/// that takes integers and does nothing.
+/// Registers the receivers for the functions below: an actor that takes numbered messages and answers those that ask
+/// for it, an actor that returns payloads, and an actor that takes integers and does nothing.
 void register_echo_actor(muster_node& node);
 
 struct burst_plan {
@@ -27,6 +27,10 @@ struct ask_totals {
 };
 /// Lets an actor ask another node's echo actor `count` times, one request at a time.
 [[nodiscard]] ask_totals time_remote_asks(muster_node& node, std::size_t count);
+
+/// Lets an actor ask another node `count` times, one request at a time. Each request and each reply carries
+/// `payload_bytes`. Returns the nanoseconds until the last reply. Throws if an ask fails or a reply has the wrong size.
+[[nodiscard]] std::int64_t time_payload_asks(muster_node& node, std::size_t count, std::size_t payload_bytes);
 
 /// Sends the integers from 1 to `count` to another node. Returns the bytes that have crossed this node's connections
 /// meanwhile, in both directions.

@@ -60,6 +60,7 @@ struct receptionist_context {
   bool quick = false;
   std::string own_program;  ///< the path of this program, which also runs as each Muster node
   std::vector<actor_library> libraries{};
+  std::string grpc_version{};  ///< such as "gRPC 1.51.1"; empty if gRPC is left out
   std::vector<side> sides{side::pg, side::muster};
   std::filesystem::path pg_source;
   work_directory& folder;

@@ -147,5 +147,6 @@ int main(int argc, char** argv) {
   caf::put(config.content, "caf.scheduler.policy", std::string{argv[1]});
   caf::put(config.content, "caf.middleman.workers", 0);
   muster::bench::caf_library library{config};
-  muster::bench::serve_commands(library, "CAF " + std::string{caf::version::str()}, library.remote_commands());
+  muster::bench::serve_commands("CAF " + std::string{caf::version::str()},
+                                muster::bench::with_local_cases(library, library.remote_commands()));
 }

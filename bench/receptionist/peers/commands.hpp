@@ -17,10 +17,9 @@ namespace muster::bench {
 using peer_arguments = std::vector<std::uint64_t>;
 using peer_commands = std::map<std::string, std::function<std::int64_t(const peer_arguments&)>>;
 
-/// Answers `peer_process` until the input ends, and then exits without a shutdown. Besides `commands`, it knows
-/// `version` and the cases with local actors that muster_peer.hpp lists.
+/// Adds the cases with local actors that muster_peer.hpp lists. The library must outlive the commands.
 template <typename Library>
-[[noreturn]] void serve_commands(Library& library, const std::string& version, peer_commands commands = {}) {
+[[nodiscard]] peer_commands with_local_cases(Library& library, peer_commands commands = {}) {
   const auto add = [&](const std::string& name, auto function) {
     commands[name] = [&library, function](const peer_arguments& args) {
       return std::invoke(function, library, args.at(0));
@@ -29,6 +28,12 @@ template <typename Library>
   add("start-actors", &Library::time_actor_starts);
   add("local-asks", &Library::time_asks);
   add("busy-sender", &latency_beside_busy_sender<Library>);
+  return commands;
+}
+
+/// Answers `peer_process` until the input ends, and then exits without a shutdown. Besides `commands`, it knows
+/// `version`.
+[[noreturn]] inline void serve_commands(const std::string& version, const peer_commands& commands) {
   for (std::string line; std::getline(std::cin, line);) {
     std::istringstream words{line};
     std::string name;

@@ -113,5 +113,6 @@ int main(int argc, char** argv) {
   if (argc != 2) return 2;
   muster::bench::sobjectizer_library library{/*is_lazy=*/std::string_view{argv[1]} == "lazy"};
   muster::bench::serve_commands(
-      library, "SObjectizer 5." + std::to_string(SO_5_VERSION_MAJOR) + '.' + std::to_string(SO_5_VERSION_MINOR));
+      "SObjectizer 5." + std::to_string(SO_5_VERSION_MAJOR) + '.' + std::to_string(SO_5_VERSION_MINOR),
+      muster::bench::with_local_cases(library));
 }
