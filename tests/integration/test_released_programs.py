@@ -41,6 +41,8 @@ find_package(muster 0.6 REQUIRED COMPONENTS arbiter client registry)
 check_targets(0.6.0)
 find_package(muster 0.7 REQUIRED COMPONENTS arbiter client registry)
 check_targets(0.7.0)
+find_package(muster 0.8 REQUIRED COMPONENTS arbiter client registry)
+check_targets(0.8.0)
 add_executable(first ${RELEASED}/d0d1d53/program.cpp)
 add_executable(second ${RELEASED}/0.1.0/program.cpp)
 add_executable(chat ${RELEASED}/0.2.0/chat.cpp)
@@ -63,6 +65,8 @@ add_executable(seventh ${RELEASED}/0.6.0/program.cpp)
 target_link_libraries(seventh PRIVATE muster::actors muster::client muster::testing)
 add_executable(eighth ${RELEASED}/0.7.0/program.cpp)
 target_link_libraries(eighth PRIVATE muster::actors)
+add_executable(ninth ${RELEASED}/0.8.0/program.cpp)
+target_link_libraries(ninth PRIVATE muster::actors)
 """
 
 
@@ -126,6 +130,9 @@ class ReleasedProgramsTest(unittest.TestCase):
 
     def test_the_program_of_0_7_0_runs(self):
         self.assertEqual(run(self.built("eighth")), "done\n")
+
+    def test_the_program_of_0_8_0_runs(self):
+        self.assertEqual(run(self.built("ninth")), "done\n")
 
     def test_the_program_of_0_2_0_links_with_the_pkg_config_module_muster_arbiter(self):
         """test_packages.py links the other modules: muster-actors, muster and muster-registry."""

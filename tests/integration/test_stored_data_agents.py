@@ -1,4 +1,4 @@
-"""The agents' folders and the certificates of releases 0.3.0 to 0.7.0 open whole. Their README.md in tests/released
+"""The agents' folders and the certificates of releases 0.3.0 to 0.8.0 open whole. Their README.md in tests/released
 says what they hold."""
 
 import json
@@ -18,7 +18,7 @@ from support.grpc_health import SERVING, GrpcHealth
 from support.ice_client import communicator, locator_of
 from support.nodes import BINARIES
 from support.privileges import needs_namespaces
-from support.run_test import RunTest, ask
+from support.run_test import PLAIN, RunTest, ask
 from support.services import Agent, Web, wait_equal, without_indexes
 from support.stored import RELEASES, has_checksums, make_original, put_record, restore_folder
 from test_local_locator import ask as ask_ice_server
@@ -446,6 +446,75 @@ class Release070Test(StoredAgents):
         self.agent.wait_joined()
         self.server.muster("backup", "restore", self.folder / "backup", "--allow-down")
         self.wait_application("site", "site-1b", "blue", self.strategy_of_site)
+
+
+@needs_namespaces
+class Release080Test(StoredAgents):
+    """`n` has inherited a server from a former grid. A rollout has postponed the test of the copy on `m`."""
+
+    release = "0.8.0"
+
+    def setUp(self):
+        super().setUp()
+        self.drained = self.grid.add_agent("m", self.server, "--tls", self.tls / "m")
+        self.restore(self.drained)
+
+    def choose_ports(self):
+        self.server.client_port, self.server.server_port, self.server.internal_port = range(SERVER_PORT, 10064)
+        return {}
+
+    def start_grid(self):
+        """Starts the agents that do not run yet. The server's answers are stale until another machine connects."""
+        self.start(*(agent for agent in self.grid.agents if not agent.is_running()), wait=False)
+        for agent in self.grid.agents:
+            agent.wait_joined()
+
+    def wait_arguments(self, name, expected):
+        wait_equal(lambda: [ask(port)["arguments"] for port in self.ports(name)], expected)
+
+    def wait_rollout(self, state):
+        wait_equal(lambda: [one["state"] for one in self.server.api().get("/rollouts")], [state])
+
+    def test_the_inherited_program_runs_until_the_new_grid_deploys_another_version(self):
+        self.start_grid()
+        for agent in self.grid.agents:
+            self.assertEqual(agent.consul.get("agent/self")["Config"]["NodeID"], self.answers[agent.name]["id"])
+            self.assertNotRegex(agent.log(), "state_file_unusable|grid_forgotten")
+        wait_until(lambda: "servers_kept" in self.server.muster("status"), "it is a problem")
+        self.wait_arguments("kept", [["former"]])
+        self.server.muster("run", "kept", "--on", "n", "--dir", "/", "--allow-down", "--", "web", "new")
+        self.wait_arguments("kept", [["new"]])
+        wait_until(lambda: "servers_kept" not in self.server.muster("status"), "the problem has ended")
+
+    def test_a_deployment_while_the_node_was_down_replaces_the_inherited_program(self):
+        self.start_alone(self.server)
+        file = self.folder / "kept.xml"
+        server = self.server_xml(PLAIN | {"Muster.Service.Name": "kept"}, "new").replace("web-1", "kept-1")
+        file.write_text(f'<icegrid><application name="kept"><node name="n">{server}</node></application></icegrid>')
+        self.server.muster("app", "add", file)
+        self.start_grid()
+        self.wait_arguments("kept", [["new"]])
+
+    def test_the_interrupted_rollout_finishes_without_the_drained_copy(self):
+        (self.folder / "open").touch()
+        self.start_grid()
+        self.wait_rollout("complete")
+        self.wait_arguments("site", [["gate=open"]])
+
+    def test_the_interrupted_rollout_is_rolled_back_if_the_node_was_resumed_and_its_copy_fails(self):
+        # On `m`, the new version exits once the file `fail` exists, and never listens.
+        program = self.folder / "only-red/web"
+        program.parent.mkdir()
+        program.write_text(f'#!/bin/sh\n[ "$1" = red ] || set -- gate=fail exit=1\nexec {self.web} "$@"\n')
+        program.chmod(0o755)
+        (self.drained.data / "node/muster/drained").unlink()
+        self.drained.start("--run-programs", wait=False, env={"PATH": f"{program.parent}:/usr/bin:/bin"})
+        self.start_grid()
+        (self.folder / "open").touch()
+        self.wait_arguments("site", [["gate=open"]])
+        (self.folder / "fail").touch()
+        self.wait_rollout("failed")
+        self.wait_arguments("site", [["red"]] * 2)
 
 
 if __name__ == "__main__":
