@@ -351,7 +351,7 @@ class SmallProjectTest(DevTest):
         self.make_project('add_test(integration.upgrade sh -c "$MUSTER_RELEASED && $MUSTER_RELEASED_0_2")')
         cache = pathlib.Path(self.data, "cache/muster/released")
         # Each run fails at the next release that the cache lacks, because this project has no history.
-        for _ in range(6):
+        for _ in range(7):
             self.assertEqual(self.run_tests("--all").returncode, 1)
             [folder] = [folder for folder in cache.iterdir() if not (folder / "built").exists()]
             (folder / "build/release/bin").mkdir(parents=True)

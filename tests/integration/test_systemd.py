@@ -169,7 +169,7 @@ class PackageTest(UnitTests, MachineTest):
         folder = cls.make_folder()
         dependencies = set()
         variables = {"0.3.0": "MUSTER_RELEASED_0_3", "0.4.0": "MUSTER_RELEASED_0_4", "0.5.0": "MUSTER_RELEASED_0_5",
-                     "0.6.0": "MUSTER_RELEASED_0_6", "0.7.0": "MUSTER_RELEASED"}
+                     "0.6.0": "MUSTER_RELEASED_0_6", "0.7.0": "MUSTER_RELEASED_0_7", "0.8.0": "MUSTER_RELEASED"}
         released = {version: pathlib.Path(os.environ[variable]).parents[1] for version, variable in variables.items()}
         for name, build in {"new": BUILD, **released}.items():
             run("cpack", "--config", build / "CPackConfig.cmake", "-B", folder / name,
@@ -228,6 +228,9 @@ class PackageTest(UnitTests, MachineTest):
 
     def test_an_upgrade_from_0_7_0_keeps_all_pids(self):
         self.check_that_an_upgrade_keeps_all_pids("0.7.0")
+
+    def test_an_upgrade_from_0_8_0_keeps_all_pids(self):
+        self.check_that_an_upgrade_keeps_all_pids("0.8.0")
 
     def test_a_purge_ends_the_programs_of_a_dead_agent(self):
         self.start_agent()

@@ -1,6 +1,6 @@
 """Rolling upgrades of a cluster and of a registry, from the latest release (`RELEASED`) to this build (`MUSTER`).
 
-Subclasses repeat the tests with each release from 0.6.0 (`RELEASED_0_6`) back to 0.2.0 (`RELEASED_0_2`).
+Subclasses repeat the tests with each release from 0.7.0 (`RELEASED_0_7`) back to 0.2.0 (`RELEASED_0_2`).
 Earlier releases are covered by what they stored and sent: see test_stored_data*.py.
 """
 
@@ -24,10 +24,11 @@ from test_bridge_addresses import ThreeReplicasTest
 import test_callers as callers
 import test_routing as routing
 
-for variable in ("MUSTER_RELEASED", "MUSTER_RELEASED_0_6", "MUSTER_RELEASED_0_5", "MUSTER_RELEASED_0_4",
-                 "MUSTER_RELEASED_0_3", "MUSTER_RELEASED_0_2"):
+for variable in ("MUSTER_RELEASED", "MUSTER_RELEASED_0_7", "MUSTER_RELEASED_0_6", "MUSTER_RELEASED_0_5",
+                 "MUSTER_RELEASED_0_4", "MUSTER_RELEASED_0_3", "MUSTER_RELEASED_0_2"):
     assert variable in os.environ, f"{variable} names a released program; ./dev test builds it and sets this"
 RELEASED = os.environ["MUSTER_RELEASED"]
+RELEASED_0_7 = os.environ["MUSTER_RELEASED_0_7"]
 RELEASED_0_6 = os.environ["MUSTER_RELEASED_0_6"]
 RELEASED_0_5 = os.environ["MUSTER_RELEASED_0_5"]
 RELEASED_0_4 = os.environ["MUSTER_RELEASED_0_4"]
@@ -305,12 +306,24 @@ class RegistryTest(EachRegistry, unittest.TestCase):
         self.assertIn("shop", self.run_admin(master, "object list").split())
 
 
+class ClusterWith070Test(ClusterTest):
+    released = RELEASED_0_7
+
+
+class MixedMembersWith070Test(MixedMembersTest):
+    released = RELEASED_0_7
+
+
+class RegistryWith070Test(RegistryTest):
+    released = RELEASED_0_7
+
+
 @needs_namespaces
 class BridgesWith070Test(ThreeReplicasTest):
     def test_a_replica_that_cannot_identify_itself_is_reached_among_its_dead_addresses(self):
         self.lose_master_after_a_change()
         self.newer.stop()
-        self.newer.program = RELEASED
+        self.newer.program = RELEASED_0_7
         self.newer.start(wait=False).wait_accepting()
         self.assert_start_as_master_is_refused("slave 'newer' holds")
         self.stale.start(wait=False).wait_accepting()

@@ -15,7 +15,7 @@ from support.nodes import is_alive
 from support.run_test import PLAIN, RunTest, ask
 from support.services import Agent, Web, ttl, wait_equal
 from test_stored_data_agents import srv_ports
-from test_upgrade import RELEASED, RELEASED_0_3, RELEASED_0_4, RELEASED_0_5, RELEASED_0_6, version_of
+from test_upgrade import RELEASED, RELEASED_0_3, RELEASED_0_4, RELEASED_0_5, RELEASED_0_6, RELEASED_0_7, version_of
 
 TAGGED = {"wan": {"Address": "192.0.2.1", "Port": 443}}
 
@@ -198,21 +198,46 @@ class EachDirectionSince070(EachDirectionSince060):
                          {"order": "start-first", "delay": "5ms", "stable": "0s"})
 
 
-class ReleasedServerTest(EachDirectionSince070, AgentsTest):
+class EachDirectionSince080(EachDirectionSince070):
+    def test_a_restart_at_a_slave_of_the_other_version_spares_the_last_instance(self):
+        self.command_of(self.server_program, "run", "web", "--copies", 2, "--on", "a,n", "--delay", "0s", "--", "./web")
+        self.agent = self.add("b", self.plain_program, "--server", self.server).start()
+        self.command_of(self.plain_program, "nodes", "drain", "a", "--delay", "0s")
+        restart = ("servers", "restart", "web-2", "--delay", "0s")
+        self.assertIn("which is drained", self.command_of(self.plain_program, *restart, status=1))
+        self.assertEqual(len(self.starts()), 2)
+        self.command_of(self.plain_program, *restart, "--allow-down")
+        wait_equal(lambda: len(self.starts()), 3)
+
+    def test_the_plain_agent_keeps_its_program_when_the_server_has_lost_its_data(self):
+        self.command_of(self.server_program, "run", "web", "--on", "n", "--", "./web")
+        self.assertEqual(self.server.stop(), 0)
+        shutil.rmtree(self.server.data)
+        self.server.start()
+        wait_until(lambda: "servers_kept" in self.server.muster("status"), "it is a problem")
+        self.wait_health({"n/web-1": "passing"}, "web")
+        [pid] = self.starts()
+        self.command_of(self.plain_program, "app", "remove", "web")
+        wait_until(lambda: not is_alive(pid), "the program has exited")
+
+
+class ReleasedServerTest(EachDirectionSince080, AgentsTest):
     server_program, plain_program = RELEASED, MUSTER
 
 
-class ReleasedPlainAgentTest(EachDirectionSince070, AgentsTest):
+class ReleasedPlainAgentTest(EachDirectionSince080, AgentsTest):
     server_program, plain_program = MUSTER, RELEASED
 
 
 class MixedBootstrapTest(EqualServersTest):
+    released = RELEASED
+
     def test_a_current_server_bootstraps_a_grid_with_a_released_one(self):
-        self.b.program = RELEASED
+        self.b.program = self.released
         self.bootstrap(self.a)
 
     def test_a_released_server_bootstraps_a_grid_with_current_ones(self):
-        self.b.program = RELEASED
+        self.b.program = self.released
         self.bootstrap(self.b)
 
 
@@ -340,6 +365,30 @@ class RollingUpgradeTest(AgentsTest):
             agent.kill()
             agent.start()
         self.check_upgrade((self.server, self.agent), kill_and_start)
+
+
+class ServerOf070Test(EachDirectionSince070, AgentsTest):
+    server_program, plain_program = RELEASED_0_7, MUSTER
+
+
+class PlainAgentOf070Test(EachDirectionSince070, AgentsTest):
+    server_program, plain_program = MUSTER, RELEASED_0_7
+
+
+class MixedBootstrapWith070Test(MixedBootstrapTest):
+    released = RELEASED_0_7
+
+
+class CurrentCommandsWith070Test(CurrentCommandsTest):
+    agent_program = RELEASED_0_7
+
+
+class CommandsOf070Test(ReleasedCommandsTest):
+    program = RELEASED_0_7
+
+
+class RollingUpgradeFrom070Test(RollingUpgradeTest):
+    released = RELEASED_0_7
 
 
 class EachDirectionWith060(EachDirectionSince060):
@@ -483,17 +532,23 @@ class UpdateWith040Test(AgentsTest):
 
 
 class DowngradeTest(AgentsTest):
-    def test_the_latest_release_runs_on_the_current_data_without_a_conversion(self):
+    released = RELEASED
+
+    def test_the_release_runs_on_the_current_data_without_a_conversion(self):
         self.start_pair(MUSTER, MUSTER)
         self.command_of(MUSTER, "run", "web", "--copies", 2, "--stable", "100ms", "--", "./web", "red")
-        self.command_of(RELEASED, "db", "check", self.server.data / "registry")
+        self.command_of(self.released, "db", "check", self.server.data / "registry")
         for agent in (self.agent, self.server):
             self.assertEqual(agent.stop(), 0)
-            self.install(agent, RELEASED)
+            self.install(agent, self.released)
             agent.start()
             self.assertNotRegex(agent.log(), "state_file_unusable|grid_forgotten")
         wait_equal(lambda: [copy["arguments"] for copy in self.copies(2).values()], [["red"]] * 2)
         self.assertEqual(self.server.api().get("/applications/web")["strategy"]["stable"], "100ms")
+
+
+class DowngradeTo070Test(DowngradeTest):
+    released = RELEASED_0_7
 
 
 class DowngradeTo060Test(AgentsTest):

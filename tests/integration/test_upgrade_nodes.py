@@ -12,7 +12,8 @@ from support.node_test import State
 from support.operator_test import OperatorTest
 from support.services import wait_equal
 from test_rolling import ROLLING, server_xml
-from test_upgrade import RELEASED, RELEASED_0_2, RELEASED_0_3, RELEASED_0_4, RELEASED_0_5, RELEASED_0_6, version_of
+from test_upgrade import (RELEASED, RELEASED_0_2, RELEASED_0_3, RELEASED_0_4, RELEASED_0_5, RELEASED_0_6, RELEASED_0_7,
+                          version_of)
 
 
 class EachMixedGrid:
@@ -178,6 +179,10 @@ class MixedGridTest(EachMixedGrid, OperatorTest):
 
     def test_a_released_slave_replaces_a_current_master_and_finishes_its_rollout(self):
         self.check_that_a_rollout_outlasts_its_master(MUSTER, self.released)
+
+
+class MixedGridWith070Test(MixedGridTest):
+    released = RELEASED_0_7
 
 
 class MixedGridWith060Test(MixedGridTest):

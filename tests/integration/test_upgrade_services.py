@@ -9,7 +9,8 @@ from support.grid import MUSTER
 from support.objects import wait_active_slaves
 from support.ports import free_port
 from support.services import Agent, ServiceTest, Web, plain_server, ttl, wait_equal
-from test_upgrade import RELEASED, RELEASED_0_2, RELEASED_0_3, RELEASED_0_4, RELEASED_0_5, RELEASED_0_6, version_of
+from test_upgrade import (RELEASED, RELEASED_0_2, RELEASED_0_3, RELEASED_0_4, RELEASED_0_5, RELEASED_0_6, RELEASED_0_7,
+                          version_of)
 
 
 class MixedReplicas(ServiceTest):
@@ -86,6 +87,14 @@ class LaterRequestsTest(MixedReplicas):
 
     def test_a_current_master_stores_tokens_tagged_addresses_and_external_hosts_for_a_released_slave(self):
         self.check_that_requests_of_0_3_are_replicated(MUSTER, self.released)
+
+
+class MixedServicesWith070Test(MixedServicesTest):
+    released = RELEASED_0_7
+
+
+class LaterRequestsWith070Test(LaterRequestsTest):
+    released = RELEASED_0_7
 
 
 class MixedServicesWith060Test(MixedServicesTest):

@@ -6,7 +6,7 @@ from support import objects
 from support.descriptors import application, server
 from support.grid import MUSTER, wait_until
 from support.takeover import PATIENT, TakeoverTest
-from test_upgrade import RELEASED, RELEASED_0_2, RELEASED_0_3, RELEASED_0_4, RELEASED_0_5, RELEASED_0_6
+from test_upgrade import RELEASED, RELEASED_0_2, RELEASED_0_3, RELEASED_0_4, RELEASED_0_5, RELEASED_0_6, RELEASED_0_7
 
 
 class MixedReplicasTest(TakeoverTest):
@@ -64,6 +64,14 @@ class ReleasedMembersTest(TakeoverTest):
             self.assertEqual(self.ask(f"{end}.Hello", master), end)
             self.assertIn(end, self.grid.admin(old).getAllApplicationNames())
             self.assertEqual(self.takeover_column(master)["old"], "not_in_sync")
+
+
+class MixedReplicasWith070Test(MixedReplicasTest):
+    released = RELEASED_0_7
+
+
+class ReleasedMembersWith070Test(ReleasedMembersTest):
+    released = RELEASED_0_7
 
 
 class MixedReplicasWith060Test(MixedReplicasTest):

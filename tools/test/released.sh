@@ -1,10 +1,11 @@
 # Builds the programs of earlier releases, for the upgrade tests. ./dev sources this file.
 
-latest_release=21d5f1ba2c7df36238e3766424df9c29e0bfed44 # 0.7.0
+latest_release=0f5bc666d2f37fa10c15e347510f3061cbd229ce # 0.8.0
 
 # Sets a variable to the path of each released program, unless the variable is already set.
 need_released_programs() {
   need_released MUSTER_RELEASED "$latest_release"
+  need_released MUSTER_RELEASED_0_7 21d5f1ba2c7df36238e3766424df9c29e0bfed44
   need_released MUSTER_RELEASED_0_6 eb94787a4bdc6c6c5292aac5ad773984ca54baac
   need_released MUSTER_RELEASED_0_5 29b88128b12419959cfe3d02652dd4c0ff2e5e7b
   need_released MUSTER_RELEASED_0_4 425a622b23d6c96bcc3601ae703f208665b3aae9
