@@ -41,21 +41,24 @@ result<std::shared_ptr<socket_poller>> socket_poller::make() {
   return out;
 }
 
-bool socket_poller::when_readable(int socket, task callback) {
+bool socket_poller::when_readable(int socket, task callback, bool is_drained) {
   std::unique_ptr<runnable> turn = std::make_unique<socket_turn>(std::move(callback));
   std::unique_lock lock{mutex_};
-  const auto [entry, is_new] = callbacks_.try_emplace(socket);
-  entry->second.swap(turn);
-  lock.unlock();
-  epoll_event interest{.events = EPOLLIN | EPOLLONESHOT, .data = {.fd = socket}};
+  const auto [entry, is_new] = watches_.try_emplace(socket);
+  entry->second.callback.swap(turn);
+  if (std::exchange(entry->second.is_armed, is_drained) && is_drained) return true;
+  // `epoll_ctl` also reports the input that is already there. Call it under the lock, so that the socket's mode always
+  // matches `is_armed`. A socket with a backlog is watched one-shot, so that further input wakes no other thread.
+  epoll_event interest{.events = EPOLLIN | EPOLLRDHUP | (is_drained ? EPOLLET : EPOLLONESHOT), .data = {.fd = socket}};
   if (::epoll_ctl(epoll_.get(), is_new ? EPOLL_CTL_ADD : EPOLL_CTL_MOD, socket, &interest) == 0) return true;
+  lock.unlock();
   forget(socket);
   return false;
 }
 
 void socket_poller::forget(int socket) {
   std::unique_lock lock{mutex_};
-  const auto entry = callbacks_.extract(socket);
+  const auto entry = watches_.extract(socket);
   lock.unlock();  // unlock first, because the callback's destructor may call this poller
   if (entry) ::epoll_ctl(epoll_.get(), EPOLL_CTL_DEL, socket, nullptr);
 }
@@ -72,8 +75,12 @@ socket_poller::events socket_poller::wait(std::optional<duration> timeout) {
     const int source = event.data.fd;
     if (source == interrupter_.get()) {
       out.was_interrupted = true;
-    } else if (const auto found = callbacks_.find(source); found != callbacks_.end() && found->second) {
-      out.turns.push_back(*found->second.release());
+    } else if (const auto found = watches_.find(source); found != watches_.end()) {
+      auto& [callback, is_armed] = found->second;
+      // This event is not repeated. The next callback still needs it if no callback waits now, or if the peer has
+      // closed the connection, because reading the last input does not reveal that.
+      if (!callback || event.events != EPOLLIN) is_armed = false;
+      if (callback) out.turns.push_back(*callback.release());
     }
   }
   return out;

@@ -25,7 +25,10 @@ class socket_poller {
   /// Runs `callback` once, on a pool thread and with priority over user actors, when the socket has input or has
   /// failed. The callback must not block, and may find nothing to read. Returns false if the kernel cannot watch
   /// another socket.
-  [[nodiscard]] bool when_readable(int socket, task callback);
+  ///
+  /// Set `is_drained` if the socket's previous callback has read all the input that had arrived. That usually saves a
+  /// system call, but input that the callback has left unread may then go unnoticed.
+  [[nodiscard]] bool when_readable(int socket, task callback, bool is_drained = false);
   /// Stops watching the socket. Call this before closing it. A callback that is already queued still runs.
   void forget(int socket);
 
@@ -42,13 +45,19 @@ class socket_poller {
   void interrupt() const noexcept;
 
  private:
+  struct watch {
+    std::unique_ptr<runnable> callback;  ///< null unless a callback waits
+    /// The socket is watched edge-triggered, and a callback has seen each of its events. So epoll will report further
+    /// input without being asked again.
+    bool is_armed{false};
+  };
+
   socket_poller();
 
   const file_descriptor epoll_;
   const file_descriptor interrupter_;
   std::mutex mutex_;
-  /// The pending callback of each socket that is registered with `epoll_`; null if the socket has none.
-  std::unordered_map<int, std::unique_ptr<runnable>> callbacks_;
+  std::unordered_map<int, watch> watches_;  // the sockets that are registered with `epoll_`
 };
 
 }  // namespace muster::os

@@ -2,10 +2,15 @@
 
 #include <gtest/gtest.h>
 #include <sys/eventfd.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
+#include <array>
 #include <atomic>
 #include <deque>
+#include <string_view>
+#include <utility>
+#include <vector>
 
 #include "muster/os/actor_pool.test.hpp"
 #include "tests/support/eventually.hpp"
@@ -81,6 +86,75 @@ TEST_F(polling_pool, releases_the_callback_of_a_forgotten_socket) {
   poller->forget(source.get());
   EXPECT_EQ(owned.use_count(), 1);
   EXPECT_TRUE(notices_input());
+}
+
+/// A poller without a pool, and a socket that its callback has drained.
+struct drained_socket : ::testing::Test {
+  drained_socket() {
+    std::array<int, 2> ends{};
+    EXPECT_EQ(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()), 0);
+    own = file_descriptor{ends[0]};
+    peer = file_descriptor{ends[1]};
+    await_input();
+    send("a");
+    run_callbacks();
+    EXPECT_EQ(std::exchange(reads, {}), std::vector<ssize_t>{1});
+  }
+  void send(std::string_view text) const { EXPECT_GT(::write(peer.get(), text.data(), text.size()), 0); }
+  void await_input(bool is_drained = true) {
+    const auto read_once = [this] {
+      std::array<char, 4> buffer{};
+      reads.push_back(::read(own.get(), buffer.data(), buffer.size()));
+    };
+    EXPECT_TRUE(poller->when_readable(own.get(), read_once, is_drained));
+  }
+  void run_callbacks() const {
+    for (auto events = poller->wait(duration{0}); !events.turns.empty();) events.turns.pop().run();
+  }
+
+  const std::shared_ptr<socket_poller> poller = socket_poller::make().value();
+  file_descriptor own;
+  file_descriptor peer;
+  std::vector<ssize_t> reads;
+};
+
+TEST_F(drained_socket, reports_new_input_and_nothing_else) {
+  await_input();
+  run_callbacks();
+  EXPECT_TRUE(reads.empty());
+  send("bc");
+  run_callbacks();
+  EXPECT_EQ(reads, std::vector<ssize_t>{2});
+}
+
+TEST_F(drained_socket, reports_input_that_arrived_while_no_callback_waited) {
+  send("bc");
+  run_callbacks();
+  await_input();
+  run_callbacks();
+  EXPECT_EQ(reads, std::vector<ssize_t>{2});
+}
+
+TEST_F(drained_socket, reports_input_that_a_callback_has_left_unread) {
+  await_input();
+  send("bcdef");
+  run_callbacks();
+  await_input(/*is_drained=*/false);
+  run_callbacks();
+  await_input();
+  send("gh");
+  run_callbacks();
+  EXPECT_EQ(reads, (std::vector<ssize_t>{4, 1, 2}));
+}
+
+TEST_F(drained_socket, reports_a_close_that_came_together_with_the_last_input) {
+  await_input();
+  send("bc");
+  ASSERT_EQ(::shutdown(peer.get(), SHUT_WR), 0);
+  run_callbacks();
+  await_input();
+  run_callbacks();
+  EXPECT_EQ(reads, (std::vector<ssize_t>{2, 0}));
 }
 
 }  // namespace
