@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "muster/base/invariant.hpp"
+#include "muster/net/test_framing.hpp"
 
 namespace fuzz_framing {
 namespace {

@@ -76,10 +76,12 @@ result<std::optional<readiness>> connection::continue_handshakes() {
 }
 
 result<void> connection::receive(decoded_messages& out) {
-  std::array<std::uint8_t, std::size_t{64} * 1024> buffer;
-  const auto size = read(buffer);
+  // The buffer holds several pieces of a large message, which makes it too large for a stack.
+  thread_local const auto buffer = std::make_unique_for_overwrite<std::array<std::uint8_t, std::size_t{256} * 1024>>();
+  const auto size = read(*buffer);
   if (!size) return fail(size.error());
-  return decoder_.decode({buffer.data(), *size}, out);
+  is_drained_ = !tls_ && *size < buffer->size();  // TLS reads only one record, however much has arrived
+  return decoder_.decode({buffer->data(), *size}, out);
 }
 
 result<std::size_t> connection::read(std::span<std::uint8_t> into) {
@@ -90,9 +92,14 @@ result<std::size_t> connection::read(std::span<std::uint8_t> into) {
   return socket_failure(size == 0 ? ECONNRESET : errno);
 }
 
-result<std::size_t> connection::write(byte_view content) {
-  if (tls_) return tls_->write(content);
-  const auto size = ::send(socket(), content.data(), content.size(), MSG_NOSIGNAL);
+result<std::size_t> connection::write(const byte_parts& content) {
+  if (tls_) return tls_->write({content.data(), content.size()});
+  boost::container::static_vector<iovec, byte_parts::static_capacity> parts;
+  for (const byte_view part : content) parts.push_back({const_cast<std::uint8_t*>(part.data()), part.size()});
+  msghdr message{};
+  message.msg_iov = parts.data();
+  message.msg_iovlen = parts.size();
+  const auto size = ::sendmsg(socket(), &message, MSG_NOSIGNAL);
   if (size >= 0) return static_cast<std::size_t>(size);
   if (errno == EAGAIN) return std::size_t{0};
   return socket_failure(errno);

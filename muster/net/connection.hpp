@@ -28,12 +28,15 @@ class connection {
   /// Reads a bounded amount of input, and appends the complete messages to `out`. Fails if the peer has closed the
   /// connection. Messages that were decoded before a failure are still added.
   [[nodiscard]] result<void> receive(decoded_messages& out);
-  /// Writes without blocking, and returns the number of bytes written. If that is 0, the next call must pass the same
-  /// bytes.
-  [[nodiscard]] result<std::size_t> write(byte_view content);
+  /// Writes without blocking, and returns the number of bytes written. If that is 0, the next call must begin with the
+  /// same bytes.
+  [[nodiscard]] result<std::size_t> write(const byte_parts& content);
+  [[nodiscard]] result<std::size_t> write(byte_view content) { return write(byte_parts{content}); }
 
   [[nodiscard]] int socket() const noexcept { return socket_.get(); }
   [[nodiscard]] bool is_within_message() const noexcept { return decoder_.is_within_message(); }
+  /// Whether the last `receive` is known to have read all the input that had arrived.
+  [[nodiscard]] bool is_drained() const noexcept { return is_drained_; }
   /// The name in the peer's certificate; empty if there is none.
   [[nodiscard]] std::string peer_name() const { return tls_ ? tls_->peer_name() : std::string{}; }
 
@@ -50,6 +53,7 @@ class connection {
   const connection_side side_;
   std::optional<tls_session> tls_;
   message_decoder decoder_;
+  bool is_drained_{false};
 };
 
 }  // namespace muster::net

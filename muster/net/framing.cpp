@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <cstring>
 #include <string_view>
 
 #include <boost/endian/conversion.hpp>
 
+#include "muster/base/capacity.hpp"
 #include "muster/net/node_object.hpp"
 
 namespace muster::net {
@@ -41,34 +43,7 @@ constexpr std::size_t frame_offset(std::size_t frame_bytes) noexcept {
   return frame_size_offset + (frame_bytes < long_size ? 1 : 5);
 }
 
-/// Returns the bytes that precede a frame in its request. Only the first `frame_offset(frame_bytes)` of them are valid.
-std::array<std::uint8_t, frame_offset(long_size)> request_head(std::size_t frame_bytes) noexcept {
-  std::array<std::uint8_t, frame_offset(long_size)> head{};
-  const auto put_u32 = [&](std::size_t offset, std::size_t value) {
-    boost::endian::store_little_u32(&head[offset], static_cast<std::uint32_t>(value));
-  };
-  std::ranges::copy(magic_and_versions, head.begin());
-  put_u32(size_offset, request_bytes(frame_bytes));
-  std::ranges::copy(request_target, &head[header_bytes]);
-  put_u32(parameters_offset, request_bytes(frame_bytes) - parameters_offset);
-  head[parameters_offset + 4] = head[parameters_offset + 5] = 1;
-  head[frame_size_offset] = static_cast<std::uint8_t>(std::min<std::size_t>(frame_bytes, long_size));
-  put_u32(frame_size_offset + 1, frame_bytes);
-  return head;
-}
-
-/// The fast path: extracts the frame from a request that has exactly the layout that `append_request` writes. Returns
-/// false for any other request.
-bool decode_plain_frame(byte_view message, decoded_messages& out) {
-  if (message.size() <= frame_size_offset) return false;
-  const std::size_t offset = frame_offset(message[frame_size_offset]);
-  if (message.size() < offset) return false;
-  const byte_view frame = message.subspan(offset);
-  const auto expected = request_head(frame.size());
-  if (!std::equal(message.data() + size_offset, frame.data(), &expected[size_offset])) return false;
-  out.frames.emplace_back(frame.begin(), frame.end());
-  return true;
-}
+std::size_t announced_size(byte_view header) noexcept { return boost::endian::load_little_u32(&header[size_offset]); }
 
 bool decode_requests(request_form form, byte_view message, decoded_messages& out) {
   bytes body;
@@ -89,8 +64,7 @@ bool decode_message(byte_view message, decoded_messages& out) {
   const bool has_body = type == wire_type::request || type == wire_type::batch;
   if (message[compression_offset] > 1 || (!has_body && message.size() != header_bytes)) return false;
   switch (type) {
-    case wire_type::request:
-      return decode_plain_frame(message, out) || decode_requests(request_form::single, message, out);
+    case wire_type::request: return decode_requests(request_form::single, message, out);
     case wire_type::batch: return decode_requests(request_form::batch, message, out);
     case wire_type::reply: return false;
     case wire_type::validate: ++out.validations; return true;
@@ -111,24 +85,47 @@ byte_view close_message() noexcept { return close_header; }
 
 std::size_t request_bytes(std::size_t frame_bytes) noexcept { return frame_offset(frame_bytes) + frame_bytes; }
 
-void append_request(bytes& out, byte_view frame) {
-  const auto head = request_head(frame.size());
-  out.insert(out.end(), head.data(), head.data() + frame_offset(frame.size()));
-  out.insert(out.end(), frame.begin(), frame.end());
+request_head head_of_request(std::size_t frame_bytes) noexcept {
+  request_head head(frame_offset(long_size));
+  const auto put_u32 = [&](std::size_t offset, std::size_t value) {
+    boost::endian::store_little_u32(&head[offset], static_cast<std::uint32_t>(value));
+  };
+  std::ranges::copy(magic_and_versions, head.begin());
+  put_u32(size_offset, request_bytes(frame_bytes));
+  std::memcpy(&head[header_bytes], request_target.data(), request_target.size());
+  put_u32(parameters_offset, request_bytes(frame_bytes) - parameters_offset);
+  head[parameters_offset + 4] = head[parameters_offset + 5] = 1;
+  head[frame_size_offset] = static_cast<std::uint8_t>(std::min<std::size_t>(frame_bytes, long_size));
+  put_u32(frame_size_offset + 1, frame_bytes);
+  head.resize(frame_offset(frame_bytes));
+  return head;
 }
 
 result<void> message_decoder::decode(byte_view input, decoded_messages& out) {
-  if (is_within_message()) {
-    partial_.insert(partial_.end(), input.begin(), input.end());
-    input = partial_;
+  // Copy only the bytes that the incomplete message lacks: first the rest of its header, and then its body.
+  while (is_within_message() && !input.empty()) {
+    const std::size_t size = partial_.size() < header_bytes ? header_bytes : announced_size(partial_);
+    const byte_view missing = input.first(std::min(size - partial_.size(), input.size()));
+    partial_.insert(partial_.end(), missing.begin(), missing.end());
+    input = input.subspan(missing.size());
+    const auto rest = decode_complete(partial_, out);
+    if (!rest) return fail(rest.error());
+    if (rest->empty()) clear_and_free(partial_);
   }
+  const auto rest = decode_complete(input, out);
+  if (!rest) return fail(rest.error());
+  partial_.insert(partial_.end(), rest->begin(), rest->end());
+  return {};
+}
+
+result<byte_view> message_decoder::decode_complete(byte_view input, decoded_messages& out) const {
   while (input.size() >= header_bytes) {
     if (!std::ranges::equal(input.first(type_offset), magic_and_versions)) {
       return fail(errc::corrupt,
                   "the peer does not speak Muster's cluster protocol; check the port, and that both nodes use TLS or "
                   "neither does");
     }
-    const std::size_t size = boost::endian::load_little_u32(&input[size_offset]);
+    const std::size_t size = announced_size(input);
     if (size < header_bytes || size > message_bytes_max_) {
       return fail(errc::corrupt, "the peer sent a message of {} bytes, but the size must be from {} to {} bytes", size,
                   header_bytes, message_bytes_max_);
@@ -140,8 +137,7 @@ result<void> message_decoder::decode(byte_view input, decoded_messages& out) {
     }
     input = input.subspan(size);
   }
-  if (input.data() != partial_.data()) partial_ = bytes(input.begin(), input.end());
-  return {};
+  return input;
 }
 
 }  // namespace muster::net

@@ -1,7 +1,10 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <vector>
+
+#include <boost/container/static_vector.hpp>
 
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
@@ -17,9 +20,13 @@ namespace muster::net {
 /// The twoway request with which a guest begins its connection. A member does not reply, but sends frames on this
 /// connection from then on. Any other Ice server replies that it has no such operation.
 [[nodiscard]] byte_view visit_message() noexcept;
-/// Appends the oneway request that carries a frame.
-void append_request(bytes& out, byte_view frame);
-/// How many bytes `append_request` appends.
+
+/// Bytes that follow each other on a connection, but not in memory.
+using byte_parts = boost::container::static_vector<byte_view, 128>;
+/// The bytes that precede a frame in the oneway request that carries it.
+using request_head = boost::container::static_vector<std::uint8_t, 48>;
+[[nodiscard]] request_head head_of_request(std::size_t frame_bytes) noexcept;
+/// The size of that request, including the frame.
 [[nodiscard]] std::size_t request_bytes(std::size_t frame_bytes) noexcept;
 
 struct decoded_messages {
@@ -45,8 +52,11 @@ class message_decoder {
   [[nodiscard]] bool is_within_message() const noexcept { return !partial_.empty(); }
 
  private:
+  /// Decodes the complete messages at the start of `input`, and returns the remaining bytes.
+  [[nodiscard]] result<byte_view> decode_complete(byte_view input, decoded_messages& out) const;
+
   std::size_t message_bytes_max_;
-  bytes partial_;
+  bytes partial_;  // the start of one message
 };
 
 }  // namespace muster::net

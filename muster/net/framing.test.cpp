@@ -3,10 +3,17 @@
 #include <gtest/gtest.h>
 
 #include "muster/net/send_queue.hpp"
+#include "muster/net/test_framing.hpp"
 #include "tests/support/golden.hpp"
 
 namespace muster::net {
 namespace {
+
+bytes joined(const byte_parts& parts) {
+  bytes out;
+  for (const byte_view part : parts) out.insert(out.end(), part.begin(), part.end());
+  return out;
+}
 
 TEST(framing, has_the_bytes_of_the_release) {
   const auto released = tests::golden("framing-1");
@@ -53,10 +60,39 @@ TEST(framing, a_frame_is_unsent_until_its_last_byte_is_written) {
   send_queue queue;
   const auto second = std::make_shared<const bytes>(20);
   ASSERT_TRUE(queue.push(std::make_shared<const bytes>(10), 4096) && queue.push(second, 4096));
-  queue.handle_written(queue.next_bytes().size() - 1);
-  EXPECT_EQ(queue.next_bytes().size(), 1U);
+  queue.handle_written(joined(queue.next_bytes()).size() - 1);
+  EXPECT_EQ(joined(queue.next_bytes()).size(), 1U);
   EXPECT_EQ(queue.take_unsent(), std::deque{second});
   EXPECT_TRUE(queue.next_bytes().empty());
+}
+
+TEST(framing, a_queue_yields_its_requests_and_the_close_message_however_much_each_write_takes) {
+  for (const std::size_t write_bytes : {1U, 7U, 300U, 1'000'000U}) {
+    send_queue queue;
+    bytes expected;
+    for (std::size_t size = 0; size < 300; size += 3) {
+      const auto frame = std::make_shared<const bytes>(size, static_cast<std::uint8_t>(size));
+      ASSERT_TRUE(queue.push(frame, 1'000'000));
+      append_request(expected, *frame);
+    }
+    queue.push_close();
+    expected.insert(expected.end(), close_message().begin(), close_message().end());
+    bytes written;
+    for (bytes next; !(next = joined(queue.next_bytes())).empty();) {
+      next.resize(std::min(next.size(), write_bytes));
+      written.insert(written.end(), next.begin(), next.end());
+      queue.handle_written(next.size());
+    }
+    EXPECT_EQ(written, expected) << write_bytes;
+    EXPECT_EQ(queue.in_flight_bytes(), 0U);
+  }
+}
+
+TEST(framing, a_queue_does_not_copy_its_frames) {
+  send_queue queue;
+  const auto frame = std::make_shared<const bytes>(1000);
+  ASSERT_TRUE(queue.push(frame, 4096));
+  EXPECT_EQ(queue.next_bytes().back().data(), frame->data());
 }
 
 }  // namespace

@@ -37,7 +37,7 @@ void incoming_link::await_input_locked() {
     context_->loop.when_ready(connection_->socket(), readiness::writable, std::move(read));
   } else if (!is_read_by_pool_) {
     context_->loop.when_ready(connection_->socket(), readiness::readable, std::move(read));
-  } else if (!context_->poller->when_readable(connection_->socket(), std::move(read))) {
+  } else if (!context_->poller->when_readable(connection_->socket(), std::move(read), connection_->is_drained())) {
     drop();
   }
 }

@@ -72,7 +72,7 @@ cluster::send_outcome line::send(const cluster::shared_frame& frame) {
 
 void line::write_queued() {
   while (can_write_ && connection_) {
-    const byte_view content = queue_.next_bytes();
+    const byte_parts content = queue_.next_bytes();
     if (content.empty()) return;
     const auto written = connection_->write(content);
     can_write_ = written && *written != 0;
@@ -105,7 +105,7 @@ void line::deliver(std::vector<bytes> frames) {
   std::unique_lock lock{mutex_};
   if (!connection_) return;
   if (!context_->poller) return context_->loop.when_ready(connection_->socket(), readiness::readable, std::move(next));
-  if (context_->poller->when_readable(connection_->socket(), std::move(next))) return;
+  if (context_->poller->when_readable(connection_->socket(), std::move(next), connection_->is_drained())) return;
   lock.unlock();
   fail({});
 }

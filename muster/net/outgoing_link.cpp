@@ -40,7 +40,7 @@ void outgoing_link::close() {
 
 void outgoing_link::write_queued() {
   while (can_write_) {
-    const byte_view content = queue_.next_bytes();
+    const byte_parts content = queue_.next_bytes();
     if (content.empty()) return;
     const auto written = connection_->write(content);
     can_write_ = written && *written != 0;

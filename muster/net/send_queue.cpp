@@ -1,55 +1,47 @@
 #include "muster/net/send_queue.hpp"
 
+#include <algorithm>
 #include <utility>
 
-#include "muster/net/framing.hpp"
-
 namespace muster::net {
-namespace {
-
-/// No more frames are added to a batch once it has reached this size.
-constexpr std::size_t full_batch_bytes = std::size_t{32} * 1024;
-
-}  // namespace
 
 bool send_queue::push(const cluster::shared_frame& frame, std::size_t bytes_max) {
   const std::size_t cost_bytes = frame->size() + cluster::transport_overhead_bytes_max;
   if (in_flight_bytes_ + cost_bytes > bytes_max) return false;
-  frames_.push_back(frame);
+  requests_.push_back({head_of_request(frame->size()), frame});
   in_flight_bytes_ += cost_bytes;
   return true;
 }
 
-byte_view send_queue::next_bytes() {
-  if (written_bytes_ < batch_.size()) return byte_view{batch_}.subspan(written_bytes_);
-  batch_.clear();
-  front_offset_ = written_bytes_ = 0;
-  for (const auto& frame : frames_) {
-    append_request(batch_, *frame);
-    if (batch_.size() >= full_batch_bytes) break;
+byte_parts send_queue::next_bytes() const {
+  byte_parts out;
+  auto add_unwritten = [&out, skipped_bytes = written_bytes_](byte_view part) mutable {
+    if (skipped_bytes < part.size()) out.push_back(part.subspan(skipped_bytes));
+    skipped_bytes -= std::min(skipped_bytes, part.size());
+  };
+  for (const auto& [head, frame] : requests_) {
+    add_unwritten({head.data(), head.size()});
+    add_unwritten(*frame);
+    if (out.size() + 2 > byte_parts::static_capacity) return out;
   }
-  if (frames_.empty()) {
-    if (batch_.capacity() > 2 * full_batch_bytes) batch_.shrink_to_fit();
-    if (std::exchange(owes_close_, false)) batch_.assign(close_message().begin(), close_message().end());
-  }
-  return batch_;
+  if (owes_close_) add_unwritten(close_message());
+  return out;
 }
 
 void send_queue::handle_written(std::size_t byte_count) {
   written_bytes_ += byte_count;
-  std::size_t freed_bytes = 0;
-  while (!frames_.empty() && front_offset_ + request_bytes(frames_.front()->size()) <= written_bytes_) {
-    front_offset_ += request_bytes(frames_.front()->size());
-    freed_bytes += frames_.front()->size() + cluster::transport_overhead_bytes_max;
-    frames_.pop_front();
+  while (!requests_.empty() && request_bytes(requests_.front().frame->size()) <= written_bytes_) {
+    written_bytes_ -= request_bytes(requests_.front().frame->size());
+    in_flight_bytes_ -= requests_.front().frame->size() + cluster::transport_overhead_bytes_max;
+    requests_.pop_front();
   }
-  in_flight_bytes_ -= freed_bytes;
 }
 
 std::deque<cluster::shared_frame> send_queue::take_unsent() {
-  batch_.clear();
-  in_flight_bytes_ = 0;
-  return std::exchange(frames_, {});
+  std::deque<cluster::shared_frame> out;
+  for (request& unsent : std::exchange(requests_, {})) out.push_back(std::move(unsent.frame));
+  in_flight_bytes_ = written_bytes_ = 0;
+  return out;
 }
 
 }  // namespace muster::net

@@ -5,11 +5,12 @@
 #include <deque>
 
 #include "muster/cluster/transport.hpp"
+#include "muster/net/framing.hpp"
 
 namespace muster::net {
 
-/// Queues the outgoing frames of one connection. It encodes several frames for one write, and keeps each frame until
-/// its last byte is written. Only `in_flight_bytes` is thread-safe. Internal to this directory.
+/// Queues the outgoing frames of one connection. It offers many frames for one write without copying them, and keeps
+/// each frame until its last byte is written. Only `in_flight_bytes` is thread-safe. Internal to this directory.
 class send_queue {
  public:
   /// Queues a frame. Returns false instead if `in_flight_bytes` would then exceed `bytes_max`.
@@ -17,8 +18,9 @@ class send_queue {
   /// Queues the close message behind the frames. Do not call `push` afterwards.
   void push_close() noexcept { owes_close_ = true; }
 
-  /// The bytes to write next, which stay the same until `handle_written`. Empty if all are written.
-  [[nodiscard]] byte_view next_bytes();
+  /// The bytes to write next, or no parts if all are written. Until `handle_written`, they change only by growing at
+  /// the end.
+  [[nodiscard]] byte_parts next_bytes() const;
   void handle_written(std::size_t byte_count);
   /// Empties the queue, and returns the frames that were not written completely.
   [[nodiscard]] std::deque<cluster::shared_frame> take_unsent();
@@ -27,11 +29,14 @@ class send_queue {
   [[nodiscard]] std::size_t in_flight_bytes() const noexcept { return in_flight_bytes_; }
 
  private:
-  std::deque<cluster::shared_frame> frames_;
+  struct request {
+    request_head head;
+    cluster::shared_frame frame;
+  };
+
+  std::deque<request> requests_;
   std::atomic<std::size_t> in_flight_bytes_{0};
-  bytes batch_;                   // the encoded messages that are being written
-  std::size_t front_offset_{0};   // the offset in `batch_` at which the oldest queued frame's message begins
-  std::size_t written_bytes_{0};  // how much of `batch_` has been written
+  std::size_t written_bytes_{0};  // how much of the oldest request, or else of the close message, has been written
   bool owes_close_{false};
 };
 

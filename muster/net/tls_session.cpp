@@ -2,6 +2,8 @@
 
 #include <sys/socket.h>
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
 
 #include <openssl/err.h>
@@ -111,10 +113,16 @@ result<std::size_t> tls_session::read(std::span<std::uint8_t> into) {
   return *awaited ? 0 : size;
 }
 
-result<std::size_t> tls_session::write(byte_view content) {
+result<std::size_t> tls_session::write(std::span<const byte_view> parts) {
+  std::array<std::uint8_t, SSL3_RT_MAX_PLAIN_LENGTH> record;
+  std::size_t record_bytes = 0;
+  for (const byte_view part : parts) {
+    const std::size_t count = std::min(part.size(), record.size() - record_bytes);
+    std::copy_n(part.data(), count, record.data() + record_bytes);
+    record_bytes += count;
+  }
   std::size_t size = 0;
-  const auto awaited =
-      attempt([&](SSL* session) { return SSL_write_ex(session, content.data(), content.size(), &size); });
+  const auto awaited = attempt([&](SSL* session) { return SSL_write_ex(session, record.data(), record_bytes, &size); });
   if (!awaited) return fail(awaited.error());
   return *awaited ? 0 : size;
 }

@@ -30,9 +30,9 @@ class tls_session {
   /// Reads one TLS record, or returns 0 if none has arrived. `into` should have 16 KiB, the largest size of a record.
   /// Otherwise input may stay in OpenSSL's buffer, where polling the socket does not detect it.
   [[nodiscard]] result<std::size_t> read(std::span<std::uint8_t> into);
-  /// Writes without blocking, and returns the number of bytes written. If that is 0, the next call must pass the same
-  /// bytes.
-  [[nodiscard]] result<std::size_t> write(byte_view content);
+  /// Writes the start of `parts` as one TLS record, without blocking. Returns the number of bytes written. If that is
+  /// 0, the next call must begin with the same bytes.
+  [[nodiscard]] result<std::size_t> write(std::span<const byte_view> parts);
 
   /// The node name in the peer's certificate. Empty if there is none.
   [[nodiscard]] std::string peer_name() const;

@@ -57,6 +57,18 @@ TEST_F(cluster_trust, frames_come_with_the_name_in_the_senders_certificate) {
   for (const auto& frame : a.receiver->received()) EXPECT_EQ(frame.name, "b");
 }
 
+TEST_F(cluster_trust, frames_of_all_sizes_arrive_intact_although_they_fill_the_socket) {
+  const test_node a{tls_options(authority().issue("/O=Test/CN=a"))};
+  const test_node b{tls_options(authority().issue("/O=Test/CN=b"))};
+  std::vector<std::string> sent;
+  for (std::size_t i = 0; i < 300; ++i) {
+    sent.emplace_back(i % 25 == 0 ? 1'000'000 : 10 * i, static_cast<char>('a' + i % 26));
+    ASSERT_EQ(a.send(b.address, sent.back()), send_outcome::accepted);
+  }
+  ASSERT_TRUE(b.receiver->wait_for_frames(sent.size()));
+  EXPECT_TRUE(std::ranges::equal(b.receiver->received(), sent, {}, text_of));
+}
+
 TEST_F(cluster_trust, an_alternative_name_takes_precedence_over_the_common_name) {
   const test_node a{tls_options(authority().issue("/O=Test/CN=host7.example", "URI:https://example.org,URI:muster:a"))};
   const test_node b{tls_options(authority().issue("/O=Test/CN=b"))};
