@@ -24,6 +24,10 @@ byte_view as_bytes(std::string_view text) noexcept {
   return {reinterpret_cast<const std::uint8_t*>(text.data()), text.size()};
 }
 
+std::string_view as_text(byte_view content) noexcept {
+  return {reinterpret_cast<const char*>(content.data()), content.size()};
+}
+
 template <typename Function>
 class function_signal final : public actor_kernel::envelope {
  public:
@@ -59,22 +63,24 @@ struct arrivals::destination {
 
 class arrivals::message final : public actor_kernel::undecoded_message {
  public:
-  message(std::shared_ptr<const destination> to, byte_view content, bool has_credit, instant arrival)
+  message(std::shared_ptr<const destination> to, const links::message& item, instant arrival)
       : to_{std::move(to)},
-        content_{reinterpret_cast<const char*>(content.data()), content.size()},
-        has_credit_{has_credit} {
+        buffer_{item.may_keep_buffer() ? item.buffer : nullptr},
+        copy_{buffer_ ? std::string_view{} : as_text(item.content)},
+        content_{buffer_ ? as_text(item.content) : copy_},
+        has_credit_{item.has_credit} {
     queued_at = arrival;
-    if (guests::quota* const limit = quota()) limit->charge(content_.size());
+    if (guests::quota* const limit = quota()) limit->charge(held_bytes());
   }
 
   ~message() override {
-    if (guests::quota* const limit = quota()) limit->release(content_.size());
+    if (guests::quota* const limit = quota()) limit->release(held_bytes());
     if (is_used_ || content_.find(actor_kernel::ask_path_prefix) == std::string::npos) return;
     const arrivals& owner = *to_->owner;
     // If the queue of dead letters is full, drop this one. Its ask then fails at the timeout.
     if (owner.dead_bytes_->load(std::memory_order_relaxed) > owner.state_->arrived_bytes_max) return;
     counted_bytes counted{owner.dead_bytes_, content_.size()};
-    auto release = [to = to_, content = std::move(content_), counted = std::move(counted)] {
+    auto release = [to = to_, content = std::string{content_}, counted = std::move(counted)] {
       const actor_kernel::decoding_scope scope{to->address.path};
       const actor_address no_actor{to->owner->kernel_->node(), "/", any_incarnation};
       (void)to->owner->run_codec([&] { return to->decode(to->owner->system_, no_actor, as_bytes(content)); });
@@ -129,6 +135,7 @@ class arrivals::message final : public actor_kernel::undecoded_message {
     kernel.dead_letter_sink().publish(actor_kernel::refs::any(&receiver), to_->type, reason, cause);
   }
 
+  [[nodiscard]] std::size_t held_bytes() const noexcept { return buffer_ ? buffer_->capacity() : copy_.size(); }
   [[nodiscard]] guests::quota* quota() const noexcept {
     return to_->link ? to_->link->settings().quota.get() : nullptr;
   }
@@ -147,7 +154,9 @@ class arrivals::message final : public actor_kernel::undecoded_message {
   }
 
   const std::shared_ptr<const destination> to_;
-  std::string content_;  // a `std::string`, so that short content needs no allocation
+  const std::shared_ptr<const bytes> buffer_;  // null if the content was copied
+  const std::string copy_;                     // a `std::string`, so that short content needs no allocation
+  const std::string_view content_;             // points into `buffer_` or `copy_`
   const bool has_credit_;
   bool is_used_{false};
 };
@@ -216,9 +225,8 @@ std::shared_ptr<const arrivals::destination> arrivals::destination_of(actor_addr
 }
 
 std::unique_ptr<actor_kernel::undecoded_message> arrivals::make_message(std::shared_ptr<const destination> to,
-                                                                        byte_view content, bool has_credit,
-                                                                        instant arrival) {
-  return std::make_unique<message>(std::move(to), content, has_credit, arrival);
+                                                                        const links::message& item, instant arrival) {
+  return std::make_unique<message>(std::move(to), item, arrival);
 }
 
 std::optional<delivery_failure> arrivals::offer(actor_kernel::endpoint* receiver,
@@ -241,7 +249,7 @@ std::optional<delivery_failure> arrivals::deliver(const actor_node& self, const 
   const actor_address address{self, told.to.path, actor_incarnation{told.to.incarnation}};
   auto to = destination_of(address, told.name, /*link=*/nullptr, incoming.from);
   if (to == nullptr) return decode_here(address, told.name, told.content);
-  auto item = make_message(std::move(to), told.content, /*has_credit=*/false, system_.now());
+  auto item = make_message(std::move(to), {.to = {}, .content = told.content}, system_.now());
   return offer(kernel_->find(address.path, address.incarnation).get(), item);
 }
 

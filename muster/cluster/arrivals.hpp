@@ -9,6 +9,7 @@
 #include "muster/cluster/inbound_codecs.hpp"
 #include "muster/cluster/node_state.hpp"
 #include "muster/cluster/ready.hpp"
+#include "muster/links/batch.hpp"
 
 namespace muster::cluster {
 
@@ -35,8 +36,9 @@ class arrivals final : public std::enable_shared_from_this<arrivals> {
   [[nodiscard]] std::shared_ptr<const destination> destination_of(actor_address to, std::string_view name,
                                                                   std::shared_ptr<peer_link> link,
                                                                   actor_node old_peer = {}) const;
+  /// Returns the envelope for a mailbox. It keeps the buffer of `item` if it may, and otherwise copies the content.
   [[nodiscard]] static std::unique_ptr<actor_kernel::undecoded_message> make_message(
-      std::shared_ptr<const destination> to, byte_view content, bool has_credit, instant arrival);
+      std::shared_ptr<const destination> to, const links::message& item, instant arrival);
   /// Puts `item` into the receiver's mailbox. On failure, the caller keeps `item`. `receiver` may be null.
   [[nodiscard]] std::optional<delivery_failure> offer(actor_kernel::endpoint* receiver,
                                                       std::unique_ptr<actor_kernel::undecoded_message>& item) const;

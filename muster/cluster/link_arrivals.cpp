@@ -52,12 +52,13 @@ class batch_delivery {
  public:
   batch_delivery(const arrivals& incoming, const std::shared_ptr<peer_link>& link) : incoming_{incoming}, link_{link} {}
 
-  peer_link::delivered deliver(byte_view batch) {
+  peer_link::delivered deliver(byte_view batch, const std::shared_ptr<const bytes>& buffer) {
     peer_link::delivered out;
     std::array<resolved_heading, links::slot_count> headings;
     links::batch_reader reader{batch};
     std::uint64_t position = 0;
-    for (; const auto entry = reader.next(); ++position) {
+    for (; auto entry = reader.next(); ++position) {
+      entry->item.buffer = buffer;
       resolved_heading& heading = headings[entry->slot];
       if (entry->is_new_heading) heading = resolve(entry->item.to);
       const auto failure = heading.to ? offer(heading, entry->item) : deliver_without_turn(entry->item);
@@ -93,7 +94,7 @@ class batch_delivery {
   std::optional<delivery_failure> offer(const resolved_heading& heading, const links::message& item) {
     if (heading.is_incompatible) return refuse_incompatible(heading, item);
     if (arrival_ == instant_never) arrival_ = link_->settings().clock.now();
-    auto message = arrivals::make_message(heading.to, item.content, item.has_credit, arrival_);
+    auto message = arrivals::make_message(heading.to, item, arrival_);
     if (!item.record.empty()) {
       const peer_link::setup& ends = link_->settings();
       auto [request, trace] = decode_record(item.record, /*sender=*/{link_, &ends.peer}, ends.self, arrival_);
@@ -197,7 +198,8 @@ class batch_delivery {
 
 void receive_packet(const arrivals& incoming, const std::shared_ptr<peer_link>& link, const links::packet& arrived) {
   batch_delivery delivery{incoming, link};
-  link->handle_packet(arrived, [&delivery](byte_view batch) { return delivery.deliver(batch); });
+  link->handle_packet(arrived,
+                      [&delivery](byte_view batch, const auto& buffer) { return delivery.deliver(batch, buffer); });
 }
 
 }  // namespace muster::cluster

@@ -6,6 +6,7 @@
 
 #include "muster/actor/kernel_state.hpp"
 #include "muster/base/duration_text.hpp"
+#include "muster/cluster/buffer_cache.hpp"
 #include "muster/cluster/frame.hpp"
 #include "muster/cluster/link_notices.hpp"
 #include "muster/cluster/old_requests.hpp"
@@ -140,7 +141,8 @@ void link_keeper::fall_back(peer_link& link) {
   for (const links::loss& waiting : link.fall_back()) {
     links::batch_reader reader{waiting.batch};
     while (const auto entry = reader.next()) {
-      const auto& [to, content, has_credit, record] = entry->item;
+      const links::heading& to = entry->item.to;
+      const byte_view content = entry->item.content;
       if (to.name == link_notice::stop) {
         owner_.actors.stop(address_at(link.settings().peer, to), static_cast<stop_when>(content.front()));
       } else if (!to.name.starts_with(link_notice::prefix)) {
@@ -210,6 +212,7 @@ void link_keeper::tick() {
     return effects.ends_ticks;
   });
   next_tick_ = ticking_.empty() ? instant_never : now + link_tick_interval;
+  if (ticking_.empty()) buffer_cache::clear();  // an idle node needs no spare buffers
   // Extend the deadline of `finish_sending` for as long as a slow connection makes progress.
   if (held_bytes < std::exchange(held_bytes_, held_bytes)) {
     finish_deadline_ = std::max(finish_deadline_, std::min(now + owner_.settings.drain_timeout, finish_limit_));

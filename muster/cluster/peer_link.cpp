@@ -5,6 +5,7 @@
 #include <limits>
 #include <utility>
 
+#include "muster/cluster/buffer_cache.hpp"
 #include "muster/cluster/frame.hpp"
 #include "muster/cluster/inbound_codecs.hpp"
 #include "muster/cluster/link_notices.hpp"
@@ -86,8 +87,8 @@ peer_link::~peer_link() = default;
 peer_link::cores& peer_link::cores_of(shared_state& locked) const {
   if (!locked.parts) {
     const auto owner = is_guest_name(setup_.self.name) ? links::sender::owner::guest : links::sender::owner::member;
-    locked.parts = std::make_unique<cores>(
-        cores{{first_epoch(setup_.clock.now()), setup_.timeout, owner}, links::receiver{setup_.batch_bytes_max}});
+    locked.parts = std::make_unique<cores>(cores{{first_epoch(setup_.clock.now()), setup_.timeout, owner},
+                                                 links::receiver{setup_.batch_bytes_max, &buffer_cache::take}});
   }
   return *locked.parts;
 }
@@ -197,8 +198,9 @@ std::optional<byte_view> peer_link::packet_in(byte_view frame) const noexcept {
   return frame.subspan(size);
 }
 
-void peer_link::handle_packet(const links::packet& arrived, const std::function<delivered(byte_view)>& deliver) {
+void peer_link::handle_packet(const links::packet& arrived, const batch_handler& deliver) {
   delivery_.with([&](std::monostate) {
+    std::optional<bytes> joined;
     auto batch = update([&](shared_state& locked) -> std::optional<byte_view> {
       if (locked.current == mode::closed) return std::nullopt;
       open(locked, arrived.has_records);
@@ -206,17 +208,21 @@ void peer_link::handle_packet(const links::packet& arrived, const std::function<
       parts.out.handle_ack(arrived.ack, setup_.clock.now());
       if (setup_.quota && setup_.quota->is_exhausted()) return parts.in.handle_packet(without_body(arrived));
       if (arrived.kind == links::body_kind::piece) locked.traffic.is_receiving = true;
-      return parts.in.handle_packet(arrived);
+      const auto first = parts.in.handle_packet(arrived);
+      joined = parts.in.take_buffer();
+      return first;
     });
     while (batch) {
-      const delivered done = deliver(*batch);
+      const delivered done = deliver(*batch, joined ? buffer_cache::share(*std::move(joined)) : nullptr);
       batch = update([&](shared_state& locked) -> std::optional<byte_view> {
         if (locked.current == mode::closed) return std::nullopt;
         locked.traffic.received += done.count;
         if (done.has_tell) locked.traffic.has_received_tell = true;
         if (done.has_request) locked.traffic.has_received_request = true;
         for (const links::refusal& refused : done.refusals) locked.traffic.undelivered += refused.count;
-        return locked.parts->in.handle_delivered(done.refusals);
+        const auto next = locked.parts->in.handle_delivered(done.refusals);
+        joined = locked.parts->in.take_buffer();
+        return next;
       });
     }
   });

@@ -100,8 +100,10 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
   };
   /// Returns the packet inside `frame`, or nothing if the frame is not an incoming frame of this link.
   [[nodiscard]] std::optional<byte_view> packet_in(byte_view frame) const noexcept;
+  /// Delivers a batch. `buffer` contains the batch if that has come in pieces, and is otherwise null.
+  using batch_handler = std::function<delivered(byte_view batch, const std::shared_ptr<const bytes>& buffer)>;
   /// Calls `deliver` for each batch that is now in order. The calls of all threads are serialised.
-  void handle_packet(const links::packet& arrived, const std::function<delivered(byte_view batch)>& deliver);
+  void handle_packet(const links::packet& arrived, const batch_handler& deliver);
   void handle_credit(std::string_view path, links::progress credit);
   /// Compares the peer's shape (byte layout) of a message type with this node's. Returns true the first time that they
   /// are found to be incompatible. Call it, and `is_incompatible`, only from the `deliver` callback of `handle_packet`.

@@ -5,6 +5,8 @@
 
 #include "muster/actor/cell.hpp"
 #include "muster/actor/rejection.hpp"
+#include "muster/cluster/buffer_cache.hpp"
+#include "muster/cluster/buffered_message.hpp"
 #include "muster/cluster/frame.hpp"
 #include "muster/cluster/guests/gateway.hpp"
 #include "muster/cluster/link_arrivals.hpp"
@@ -53,6 +55,7 @@ result<void> check_for_old_peer(const node_state& state, const peer_link& link,
 }
 
 bytes bytes_of(const outbound_message& message) {
+  if (const auto* const buffered = dynamic_cast<const buffered_message*>(&message)) return buffered->encode();
   byte_writer writer;
   writer.reserve(small_message_bytes);
   message.write(writer);
@@ -108,8 +111,10 @@ result<void> route::tell(const actor_address& to, const outbound_message& messag
     if (auto allowed = check_for_old_peer(*state_, *link, message.request()); !allowed) return allowed;
   }
   const auto encoded = message.encoded();
-  const bytes written = encoded ? bytes{} : bytes_of(message);
+  bytes written = encoded ? bytes{} : bytes_of(message);
   const byte_view content = encoded.value_or(written);
+  // Let the link keep the buffer of a large message.
+  const auto buffer = written.size() > links::full_batch_bytes ? buffer_cache::share(std::move(written)) : nullptr;
   const std::string_view name = message.name();
   const std::size_t size = content.size() + tell_overhead_bytes_max(to.path, name);
   if (size > state_->frame_bytes_max || name.size() > message_name_bytes_max || to.path.size() > path_bytes_max) {
@@ -130,7 +135,7 @@ result<void> route::tell(const actor_address& to, const outbound_message& messag
                                      request != nullptr ? link->settings().clock.now() : instant{});
   auto outcome = name == actor_kernel::unanswered_name
                      ? link->send_notice(heading, content, order)
-                     : link->send({heading, content, message.has_credit(), record}, order);
+                     : link->send({heading, content, message.has_credit(), record, buffer}, order);
   if (outcome == peer_link::outcome::old_peer) {
     outcome = old_route::send(*state_, link, to, name, {content.begin(), content.end()});
   }
@@ -199,10 +204,10 @@ std::vector<node_input::urgent> node_state::take_urgent() {
 }
 
 bool frame_receiver::handle_packet(byte_view frame, std::string_view authenticated_name) const {
-  if (!is_link_frame(frame)) return false;
-  const std::string_view sender = decode_frame(frame)->header.name;
-  if (!allows_name(authenticated_name, sender)) return false;
-  const auto link = state_->link_to(std::string{sender});
+  const auto decoded = decode_frame(frame);
+  if (!decoded || decoded->header.layer != channel::actors) return false;
+  if (!allows_name(authenticated_name, decoded->header.name)) return false;
+  const auto link = state_->link_to(std::string{decoded->header.name});
   const auto content = link ? link->packet_in(frame) : std::nullopt;
   if (!content) return false;
   const auto packet = links::decode_packet(*content);

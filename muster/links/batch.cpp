@@ -23,8 +23,13 @@ std::size_t slot_for(const heading& to) noexcept {
 }  // namespace
 
 void batch_writer::add(const message& item) {
-  constexpr std::size_t first_allocation_bytes = 256;
-  if (out_.empty()) out_.reserve(first_allocation_bytes);
+  constexpr std::size_t usual_overhead_bytes = 192;
+  if (out_.empty()) out_.reserve(item.content.size() + usual_overhead_bytes);
+  add_without_content(item);
+  out_.insert(out_.end(), item.content.begin(), item.content.end());
+}
+
+void batch_writer::add_without_content(const message& item) {
   const std::size_t index = slot_for(item.to);
   const bool is_new = !holds(index, item.to);
   out_.push_back(static_cast<std::uint8_t>(index | (is_new ? new_heading_bit : 0U) |
@@ -39,8 +44,9 @@ void batch_writer::add(const message& item) {
                      .name_bytes = static_cast<std::uint16_t>(item.to.name.size())};
     used_slots_ |= 1U << index;
   }
-  if (!item.record.empty()) put_bytes(item.record);
-  put_bytes(item.content);
+  if (!item.record.empty()) put_number(item.record.size());
+  out_.insert(out_.end(), item.record.begin(), item.record.end());
+  put_number(item.content.size());
   ++count_;
 }
 
@@ -64,11 +70,6 @@ void batch_writer::put_number(std::uint64_t value) {
   out_.push_back(static_cast<std::uint8_t>(value));
 }
 
-void batch_writer::put_bytes(byte_view content) {
-  put_number(content.size());
-  out_.insert(out_.end(), content.begin(), content.end());
-}
-
 std::uint32_t batch_writer::put_text(std::string_view text) {
   put_number(text.size());
   out_.insert(out_.end(), text.begin(), text.end());
@@ -77,6 +78,20 @@ std::uint32_t batch_writer::put_text(std::string_view text) {
 
 std::optional<batch_reader::entry> batch_reader::next() noexcept {
   if (in_.at_end()) return std::nullopt;
+  entry out = read_without_content();
+  out.item.content = in_.blob();
+  if (in_.failed()) return std::nullopt;
+  return out;
+}
+
+std::size_t batch_reader::announced_bytes(byte_view start) noexcept {
+  batch_reader reader{start};
+  (void)reader.read_without_content();
+  const auto content_bytes = static_cast<std::size_t>(reader.in_.size());
+  return reader.failed() ? 0 : start.size() - reader.in_.rest().size() + content_bytes;
+}
+
+batch_reader::entry batch_reader::read_without_content() noexcept {
   const std::uint8_t first = in_.u8();
   const std::size_t index = first & slot_bits;
   const bool is_new = (first & new_heading_bit) != 0;
@@ -88,13 +103,11 @@ std::optional<batch_reader::entry> batch_reader::next() noexcept {
     used_slots_ |= 1U << index;
   }
   const byte_view record = (first & record_bit) != 0 ? in_.blob() : byte_view{};
-  const byte_view content = in_.blob();
   if ((used_slots_ >> index & 1U) == 0 || to.path.size() > path_bytes_max || to.name.size() > name_bytes_max ||
       ++count_ > batch_messages_max) {
     in_.set_failed();
   }
-  if (in_.failed()) return std::nullopt;
-  return entry{{to, content, (first & credit_bit) != 0, record}, index, is_new};
+  return {{to, /*content=*/{}, (first & credit_bit) != 0, record}, index, is_new};
 }
 
 }  // namespace muster::links

@@ -3,6 +3,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string_view>
 
@@ -36,6 +37,14 @@ struct message {
   byte_view content;
   bool has_credit{false};  ///< sent within the flow control window (`pace`), so even a full mailbox accepts it
   byte_view record{};      ///< opaque metadata of a request or a trace; empty for other messages
+  /// The buffer that contains `content`, if its owner shares it; otherwise null.
+  std::shared_ptr<const bytes> buffer{};
+
+  /// Whether a link or a mailbox may keep `buffer` instead of copying `content`. That requires the content to
+  /// fill seven eighths of the buffer's capacity, so that a small message never keeps a large buffer alive.
+  [[nodiscard]] bool may_keep_buffer() const noexcept {
+    return buffer != nullptr && 8 * content.size() >= 7 * buffer->capacity();
+  }
 };
 
 /// Encodes messages as a *batch*. A repeated `heading` (receiver and type name) is replaced by its index in a small
@@ -44,6 +53,9 @@ class batch_writer {
  public:
   /// Appends a message to the batch. Its path and type name must not exceed `path_bytes_max` and `name_bytes_max`.
   void add(const message& item);
+  /// Like `add`, but leaves out the bytes of the content. The caller must `take` the batch next, and send the content
+  /// directly behind it.
+  void add_without_content(const message& item);
   /// Returns the batch, and begins the next.
   [[nodiscard]] bytes take();
 
@@ -65,7 +77,6 @@ class batch_writer {
 
   [[nodiscard]] bool holds(std::size_t index, const heading& to) const noexcept;
   void put_number(std::uint64_t value);
-  void put_bytes(byte_view content);
   /// Appends the text with a length prefix, and returns the offset of its first character in `out_`.
   std::uint32_t put_text(std::string_view text);
 
@@ -90,7 +101,14 @@ class batch_reader {
   [[nodiscard]] std::optional<entry> next() noexcept;
   [[nodiscard]] bool failed() const noexcept { return in_.failed(); }
 
+  /// Returns the size that the first message of a batch claims to have, or 0 if `start` is too short to tell. `start`
+  /// is the beginning of the batch. The size comes from the peer, so it is only a hint.
+  [[nodiscard]] static std::size_t announced_bytes(byte_view start) noexcept;
+
  private:
+  /// Reads a message up to, but not including, the size of its content.
+  [[nodiscard]] entry read_without_content() noexcept;
+
   byte_reader in_;
   std::size_t count_{0};
   std::uint32_t used_slots_{0};

@@ -33,12 +33,18 @@ bool bulk_queue::holds_back(const message& item, const ordering& order) const {
 
 std::size_t bulk_queue::add(const message& item, const ordering& order) {
   // A large message gets a batch of its own, because a receiver rejects all messages of an oversized batch.
-  if (item.content.size() > full_batch_bytes) seal();
+  const bool is_large = item.content.size() > full_batch_bytes;
+  if (is_large) seal();
   if (open_.count() == 0) batches_.emplace_back();
   auto path = paths_.find(item.to.path);
   if (path == paths_.end()) path = paths_.emplace(item.to.path, 0).first;
   count_once<path_counts>(path, batches_.back().paths);
   count_once<sender_counts>(senders_.try_emplace(order).first, batches_.back().senders);
+  if (is_large && item.may_keep_buffer()) {
+    open_.add_without_content(item);
+    batches_.back().sealed = {open_.take(), /*count=*/1, item.content, item.buffer};
+    return batches_.back().sealed.size_bytes();
+  }
   const std::size_t bytes_before = open_.size_bytes();
   open_.add(item);
   const std::size_t added_bytes = open_.size_bytes() - bytes_before;
@@ -54,12 +60,13 @@ bulk_queue::piece bulk_queue::take_piece(std::size_t bytes_max) {
   MUSTER_INVARIANT(!empty(), "a piece comes from a queued batch");
   if (batches_.size() == 1) seal();
   queued_batch& first = batches_.front();
-  MUSTER_INVARIANT(taken_bytes_ < first.sealed.content.size(), "the first batch is sealed and has bytes left");
-  const byte_view rest = byte_view{first.sealed.content}.subspan(taken_bytes_);
-  const byte_view taken = rest.first(std::min(rest.size(), bytes_max));
-  piece out{{taken.begin(), taken.end()}};
-  taken_bytes_ += taken.size();
-  if (taken.size() < rest.size()) return out;
+  MUSTER_INVARIANT(taken_bytes_ < first.sealed.size_bytes(), "the first batch is sealed and has bytes left");
+  const byte_view head = first.sealed.content;
+  const byte_view rest =
+      taken_bytes_ < head.size() ? head.subspan(taken_bytes_) : first.sealed.tail.subspan(taken_bytes_ - head.size());
+  piece out{rest.first(std::min(rest.size(), bytes_max))};
+  taken_bytes_ += out.content.size();
+  if (taken_bytes_ < first.sealed.size_bytes()) return out;
   out.whole = std::move(first.sealed);
   uncount(paths_, first.paths);
   uncount(senders_, first.senders);

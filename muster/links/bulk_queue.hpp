@@ -6,6 +6,7 @@
 #include <functional>
 #include <list>
 #include <map>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -37,16 +38,24 @@ class bulk_queue {
   struct batch {
     bytes content;
     std::size_t count{0};
+    /// The bytes that follow `content`. They are the content of a large message, which stays in its own `buffer`.
+    byte_view tail{};
+    std::shared_ptr<const bytes> buffer{};
+
+    [[nodiscard]] std::size_t size_bytes() const noexcept { return content.size() + tail.size(); }
   };
   struct piece {
-    bytes content;
+    /// Points into the batch. Moving the batch does not invalidate it, so it is valid until the caller destroys the
+    /// batch that it gets from the last piece or from `take_all`.
+    byte_view content;
     batch whole{};  ///< the complete batch; set only in its last piece
   };
 
   [[nodiscard]] bool empty() const noexcept { return batches_.empty(); }
   /// Whether the message must use this queue, because it is large or must not overtake a queued message.
   [[nodiscard]] bool holds_back(const message& item, const ordering& order) const;
-  /// Queues a message, and returns the number of bytes by which the queue has grown.
+  /// Queues a message, and returns the number of bytes by which the queue has grown. It copies the content, unless
+  /// the message is large and its buffer may be kept.
   std::size_t add(const message& item, const ordering& order);
   /// Removes and returns the next piece. The queue must not be empty. Once a batch's last piece is taken, later
   /// messages no longer have to queue behind that batch.

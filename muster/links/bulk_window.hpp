@@ -12,15 +12,17 @@ namespace muster::links {
 /// behind those bytes, so the window grows only while the queueing delay is low, as in LEDBAT (RFC 6817).
 class bulk_window {
  public:
-  static constexpr std::size_t piece_bytes = std::size_t{8} * 1024;
-
+  /// The size of the next piece. It is a small part of the window, so a slow connection gets small pieces.
+  [[nodiscard]] std::size_t piece_bytes() const noexcept {
+    return std::clamp(size_bytes_ / pieces_per_window, piece_bytes_min, piece_bytes_max);
+  }
   [[nodiscard]] bool is_open() const noexcept { return used_bytes_ < size_bytes_; }
 
-  void handle_queued(std::size_t byte_count, instant now) noexcept {
-    // Reset the window after an idle period, because the available bandwidth may have changed.
+  /// Resets the window after an idle period, because the available bandwidth may have changed.
+  void reset_if_idle(instant now) noexcept {
     if (used_bytes_ == 0 && now > last_ack_ + memory) *this = {};
-    used_bytes_ += byte_count;
   }
+  void handle_queued(std::size_t byte_count) noexcept { used_bytes_ += byte_count; }
   void handle_acknowledged(std::size_t byte_count, duration round_trip, instant now) noexcept {
     used_bytes_ -= byte_count;
     last_ack_ = now;
@@ -31,8 +33,13 @@ class bulk_window {
   }
 
  private:
-  static constexpr std::size_t bytes_min = 2 * piece_bytes;
-  static constexpr std::size_t bytes_max = 512 * piece_bytes;
+  static constexpr std::size_t pieces_per_window = 16;
+  static constexpr std::size_t piece_bytes_min = std::size_t{8} * 1024;
+  /// A batch of small messages can be as large as this, so every receiver accepts such a piece.
+  static constexpr std::size_t piece_bytes_max = std::size_t{32} * 1024;
+  static constexpr std::size_t bytes_min = 2 * piece_bytes_min;
+  static_assert(piece_bytes_max / 2 <= bytes_min, "the size of the window cannot become negative");
+  static constexpr std::size_t bytes_max = 512 * piece_bytes_min;
   static constexpr duration delay_max = std::chrono::milliseconds{25};
   static constexpr duration memory = std::chrono::seconds{1};
 

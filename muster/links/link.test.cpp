@@ -6,6 +6,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <vector>
@@ -30,7 +31,9 @@ struct one_way {
     byte_writer content;
     content.u64(++added);
     content.raw(bytes(padding_bytes));
-    out.add({{path, 1, "m"}, std::move(content).take()}, order);
+    // Share every second message's buffer, so that the tests cover both ways in which a sender stores a message.
+    const auto buffer = std::make_shared<const bytes>(std::move(content).take());
+    out.add({.to = {path, 1, "m"}, .content = *buffer, .buffer = added % 2 != 0 ? buffer : nullptr}, order);
     return added;
   }
 
@@ -231,6 +234,41 @@ TEST(large_message, is_overtaken_only_by_messages_that_cannot_be_for_its_receive
   const auto other_path = link.add("/b", 0, {role::plain, 4});
   link.run();
   EXPECT_EQ(link.delivered, (numbers{other_answer, other_path, large, same_path, answer_of_its_sender, barrier}));
+}
+
+TEST(large_message, stays_in_its_buffer_until_it_is_acknowledged) {
+  one_way link;
+  const auto buffer = std::make_shared<const bytes>(large_bytes);
+  link.out.add({.to = {"/a", 1, "m"}, .content = *buffer, .buffer = buffer}, {});
+  EXPECT_EQ(buffer.use_count(), 2);
+  EXPECT_GT(link.out.held_bytes(), large_bytes);
+  link.run();
+  EXPECT_EQ(link.delivered.size(), 1U);
+  EXPECT_EQ(buffer.use_count(), 1);
+}
+
+TEST(large_message, does_not_keep_a_much_larger_buffer_alive) {
+  one_way link;
+  const auto buffer = std::make_shared<const bytes>(2 * large_bytes);
+  link.out.add({.to = {"/a", 1, "m"}, .content = byte_view{*buffer}.first(large_bytes), .buffer = buffer}, {});
+  EXPECT_EQ(buffer.use_count(), 1);
+}
+
+TEST(large_message, has_larger_pieces_only_while_the_line_has_proved_fast) {
+  one_way link;
+  const auto largest_frame_bytes = [&] {
+    link.add("/a", large_bytes);
+    link.poll();
+    const std::size_t out = std::ranges::max(link.forward, {}, std::ranges::size).size();
+    link.run();
+    return out;
+  };
+  EXPECT_LT(largest_frame_bytes(), 8'300U);
+  link.add("/a", 1'000'000);
+  link.run();
+  EXPECT_EQ(largest_frame_bytes() / 1024, 32U);
+  link.tick(2s);
+  EXPECT_LT(largest_frame_bytes(), 8'300U);
 }
 
 /// Sends a megabyte over a line of this speed and delay. Returns how long it took, and the most bytes on the line.

@@ -37,7 +37,7 @@ void add_refusal(std::vector<refusal>& refusals, std::uint64_t position, std::ui
 std::optional<byte_view> receiver::handle_packet(const packet& arrived) {
   if (arrived.epoch < epoch_) return std::nullopt;
   if (arrived.epoch > epoch_) {
-    *this = receiver{batch_bytes_max_};
+    *this = receiver{batch_bytes_max_, source_};
     epoch_ = arrived.epoch;
   }
   const bool is_probe = arrived.kind == body_kind::none && arrived.wants_ack;
@@ -52,7 +52,8 @@ std::optional<byte_view> receiver::handle_packet(const packet& arrived) {
   if (arrived.oldest > next_) is_forgotten_ = true;
   if (!is_probe && !is_forgotten_ && arrived.number == next_ && refusals_.size() < refusals_max) {
     current_.wants_ack = arrived.wants_ack;
-    return take(arrived.kind, arrived.body);
+    const auto batch = assemble(arrived.kind, arrived.body);
+    return batch ? batch : take_early();
   }
   must_acknowledge_ = true;
   if (arrived.number > next_) {
@@ -70,14 +71,9 @@ void receiver::keep_early(const packet& arrived) {
 }
 
 std::optional<byte_view> receiver::handle_delivered(const std::vector<refusal>& refusals) {
-  if (current_.kind == body_kind::last_piece) pieces_ = bytes{};
+  joined_.reset();
   finish_packet(refusals);
   return take_early();
-}
-
-std::optional<byte_view> receiver::take(body_kind kind, byte_view body) {
-  const auto batch = assemble(kind, body);
-  return batch ? batch : take_early();
 }
 
 std::optional<byte_view> receiver::take_early() {
@@ -94,19 +90,14 @@ std::optional<byte_view> receiver::assemble(body_kind kind, byte_view body) {
   current_.kind = kind;
   current_bytes_ = cost_of(body);
   if (kind == body_kind::batch) return body;
-  has_too_many_pieces_ = has_too_many_pieces_ || pieces_.size() + body.size() > batch_bytes_max_;
-  if (has_too_many_pieces_) {
-    pieces_ = bytes{};
-  } else {
-    pieces_.insert(pieces_.end(), body.begin(), body.end());
-  }
+  pieces_.add(body);
   if (kind == body_kind::piece) {
     finish_packet({});
-  } else if (std::exchange(has_too_many_pieces_, false)) {
-    finish_packet({{.count = batch_messages_max, .reason = unreadable}});
-  } else {
-    return pieces_;
+    return std::nullopt;
   }
+  joined_ = pieces_.take();
+  if (joined_) return *joined_;
+  finish_packet({{.count = batch_messages_max, .reason = unreadable}});
   return std::nullopt;
 }
 

@@ -4,9 +4,11 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "muster/links/packet.hpp"
+#include "muster/links/reassembly.hpp"
 
 namespace muster::links {
 
@@ -22,12 +24,16 @@ void add_refusal(std::vector<refusal>& refusals, std::uint64_t position, std::ui
 class receiver {
  public:
   /// A batch that comes in pieces and exceeds `batch_bytes_max` is refused as `unreadable`.
-  explicit receiver(std::size_t batch_bytes_max) noexcept : batch_bytes_max_{batch_bytes_max} {}
+  explicit receiver(std::size_t batch_bytes_max, buffer_source source = nullptr) noexcept
+      : batch_bytes_max_{batch_bytes_max}, source_{source} {}
 
   [[nodiscard]] std::optional<byte_view> handle_packet(const packet& arrived);
   /// Reports that a batch has been delivered, except for the messages in `refusals`, whose `packet` field need not be
   /// set. Returns the next batch, if any.
   [[nodiscard]] std::optional<byte_view> handle_delivered(const std::vector<refusal>& refusals);
+  /// Hands over the buffer of the batch that is being delivered, which is then valid for as long as the caller keeps
+  /// the buffer. Returns nothing unless the batch has come in pieces.
+  [[nodiscard]] std::optional<bytes> take_buffer() noexcept { return std::exchange(joined_, std::nullopt); }
   /// Makes a delayed acknowledgement due, so that it no longer waits to be piggybacked on an outgoing packet.
   void handle_tick() noexcept { must_acknowledge_ = owes_ack(); }
 
@@ -45,22 +51,22 @@ class receiver {
   };
 
   void keep_early(const packet& arrived);
-  /// Processes the body of packet `next_`, and then the packets that arrived out of order, until a batch is complete.
-  [[nodiscard]] std::optional<byte_view> take(body_kind kind, byte_view body);
+  /// Processes the packets that arrived out of order and are now due, until a batch is complete.
   [[nodiscard]] std::optional<byte_view> take_early();
   /// Returns the batch if this body completes one. Otherwise advances to the next packet.
   [[nodiscard]] std::optional<byte_view> assemble(body_kind kind, byte_view body);
   void finish_packet(const std::vector<refusal>& refusals);
 
   std::size_t batch_bytes_max_;
+  buffer_source source_;
   std::uint64_t epoch_{0};
   std::uint64_t next_{0};
   std::map<std::uint64_t, early_packet> early_;
   std::size_t early_bytes_{0};
   early_packet current_;  // packet `next_` during its delivery; `body` is set only if it arrived out of order
   std::size_t current_bytes_{0};
-  bytes pieces_;
-  bool has_too_many_pieces_{false};
+  reassembly pieces_{batch_bytes_max_, source_};
+  std::optional<bytes> joined_;    // the batch that is being delivered, if it has come in pieces
   std::vector<refusal> refusals_;  // rejected messages to report until the sender confirms them, in order
 
   std::uint64_t gap_in_round_{0};

@@ -28,10 +28,11 @@ void sender::seal() {
 
 void sender::queue_piece(instant now) {
   seal();  // queue the partly filled batch first, so that a large message does not overtake earlier ones
-  auto [content, whole] = bulk_.take_piece(bulk_window::piece_bytes);
-  window_.handle_queued(content.size(), now);
+  window_.reset_if_idle(now);
+  auto [content, whole] = bulk_.take_piece(window_.piece_bytes());
+  window_.handle_queued(content.size());
   const body_kind kind = whole.count != 0 ? body_kind::last_piece : body_kind::piece;
-  packets_.push_back({kind, std::move(content), std::move(whole)});
+  packets_.push_back({kind, content, std::move(whole)});
 }
 
 // --- sending ---
@@ -108,7 +109,7 @@ void sender::release_oldest(std::vector<refusal> refusals, instant now) {
   bytes_in_flight_ -= held.body().size();
   if (held.kind != body_kind::batch) window_.handle_acknowledged(held.piece.size(), now - held.sent_at, now);
   if (refusals.empty()) {
-    held_bytes_ -= held.whole.content.size();
+    held_bytes_ -= held.whole.size_bytes();
     held_count_ -= held.whole.count;
   } else {
     add_loss(std::move(held.whole), std::move(refusals));
@@ -172,6 +173,7 @@ void sender::drop_records() {
 
 void sender::add_loss(bulk_queue::batch lost, std::vector<refusal> refusals) {
   if (lost.count == 0) return;
+  lost.content.insert(lost.content.end(), lost.tail.begin(), lost.tail.end());
   lost_bytes_ += lost.content.size();
   lost_count_ += lost.count;
   losses_.push_back({std::move(lost.content), std::move(refusals)});

@@ -82,7 +82,7 @@ class sender {
  private:
   struct held_packet {
     body_kind kind{};
-    bytes piece{};
+    byte_view piece{};          ///< points into a batch, which the bulk queue or the last piece holds
     bulk_queue::batch whole{};  ///< the complete batch; if it is split into pieces, only the last has it
     instant sent_at{};
 

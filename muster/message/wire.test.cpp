@@ -140,7 +140,7 @@ class tapped_nodes : public ::testing::Test {
     (void)in.size();  // the incarnation of the receiving node
     links::batch_reader batch{links::decode_packet(in.rest()).value().body};
     while (const auto entry = batch.next()) {
-      const auto& [to, content, has_credit, record] = entry->item;
+      const auto& [to, content, has_credit, record, buffer] = entry->item;
       on_links_.try_emplace(std::string{to.name},
                             tapped_message{std::string{to.path}, {content.begin(), content.end()}});
     }

@@ -1,7 +1,10 @@
 #include "muster/message/writer.hpp"
 
+#include <algorithm>
 #include <array>
 #include <bit>
+
+#include "muster/cluster/buffer_cache.hpp"
 
 namespace muster::message {
 namespace {
@@ -9,6 +12,7 @@ namespace {
 constexpr std::size_t size_max = 0x7fffffff;
 /// Sizes below this value take one byte. A first byte with this value means that the size follows in four bytes.
 constexpr std::uint8_t long_size = 255;
+constexpr std::size_t long_size_bytes = 5;
 
 template <std::size_t Count>
 std::array<std::uint8_t, Count> little_endian_bytes(std::uint64_t value) {
@@ -48,40 +52,48 @@ void writer::string(std::string_view text) {
   raw({reinterpret_cast<const std::uint8_t*>(text.data()), text.size()});
 }
 
-void writer::raw(byte_view content) { out_.insert(out_.end(), content.begin(), content.end()); }
+void writer::raw(byte_view content) {
+  if (content.size() > out_.capacity()) {
+    // Leave room behind a large value. Otherwise the next member, however small, would reallocate and copy that value.
+    constexpr std::size_t spare_bytes = 512;
+    bytes larger = cluster::buffer_cache::take(out_.size() + content.size() + spare_bytes);
+    larger.assign(out_.begin(), out_.end());
+    out_ = std::move(larger);
+  }
+  out_.insert(out_.end(), content.begin(), content.end());
+}
 
 writer::block::block(writer& into) : into_{into}, begin_{into.out_.size()} {
-  // Most blocks are short, so reserve only one byte for the size. The destructor inserts four more if needed.
-  into_.u8(0);
+  // Make room for a long size, so that a long block never moves. The destructor closes the gap before a short block.
+  into_.raw(std::array<std::uint8_t, long_size_bytes>{long_size});
   if (++into_.depth_ > nesting_max) into_.set_failed(nested_too_deeply);
 }
 
 writer::block::~block() {
   --into_.depth_;
-  const std::size_t size = into_.out_.size() - begin_ - 1;
+  const std::size_t size = into_.out_.size() - begin_ - long_size_bytes;
+  const auto prefix = into_.out_.begin() + static_cast<std::ptrdiff_t>(begin_);
   if (size > size_max) {
     into_.set_failed("a value is too large to encode: it takes 2 GiB or more");
   } else if (size < long_size) {
-    into_.out_[begin_] = static_cast<std::uint8_t>(size);
+    *prefix = static_cast<std::uint8_t>(size);
+    into_.out_.erase(prefix + 1, prefix + long_size_bytes);
   } else {
-    into_.out_[begin_] = long_size;
-    const auto size_bytes = little_endian_bytes<4>(size);
-    into_.out_.insert(into_.out_.begin() + static_cast<std::ptrdiff_t>(begin_ + 1), size_bytes.begin(),
-                      size_bytes.end());
+    std::ranges::copy(little_endian_bytes<4>(size), prefix + 1);
   }
 }
 
-void write_content(byte_writer& into, const void* value, void (*write)(writer& into, const void* value)) {
-  constexpr std::size_t small_message_bytes = 128;
+bytes encode_content(const void* value, void (*write)(writer& into, const void* value)) {
+  constexpr std::size_t small_message_bytes = 256;
   writer out;
   out.reserve(small_message_bytes);
   out.u8(content_version);
   write(out, value);
-  if (!out.failed()) return into.raw(out.written());
+  if (!out.failed()) return std::move(out).take();
   writer report;
   report.u8(failed_content);
   report.string(out.failure());
-  into.raw(report.written());
+  return std::move(report).take();
 }
 
 }  // namespace muster::message

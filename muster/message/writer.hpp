@@ -61,6 +61,7 @@ class writer {
   [[nodiscard]] const std::string& failure() const noexcept { return failure_; }
   [[nodiscard]] bool failed() const noexcept { return failed_; }
   [[nodiscard]] const bytes& written() const noexcept { return out_; }
+  [[nodiscard]] bytes take() && { return std::move(out_); }
 
  private:
   bytes out_;
@@ -69,7 +70,7 @@ class writer {
   std::string failure_;
 };
 
-/// Writes a whole message: first `content_version`, then the bytes that `write` produces for `value`.
-void write_content(byte_writer& into, const void* value, void (*write)(writer& into, const void* value));
+/// Encodes a whole message: first `content_version`, then the bytes that `write` produces for `value`.
+[[nodiscard]] bytes encode_content(const void* value, void (*write)(writer& into, const void* value));
 
 }  // namespace muster::message
