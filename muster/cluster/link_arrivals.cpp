@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include <boost/container/static_vector.hpp>
+
 #include "muster/actor/kernel_state.hpp"
 #include "muster/cluster/forwarder.hpp"
 #include "muster/cluster/link_notices.hpp"
@@ -54,12 +56,15 @@ class batch_delivery {
 
   peer_link::delivered deliver(byte_view batch, const std::shared_ptr<const bytes>& buffer) {
     peer_link::delivered out;
-    std::array<resolved_heading, links::slot_count> headings;
+    // Most batches use only one slot, so a slot gets its element of `headings` when it is first used.
+    boost::container::static_vector<resolved_heading, links::slot_count> headings;
+    std::array<resolved_heading*, links::slot_count> slots{};
     links::batch_reader reader{batch};
     std::uint64_t position = 0;
     for (; auto entry = reader.next(); ++position) {
       entry->item.buffer = buffer;
-      resolved_heading& heading = headings[entry->slot];
+      if (slots[entry->slot] == nullptr) slots[entry->slot] = &headings.emplace_back();
+      resolved_heading& heading = *slots[entry->slot];
       if (entry->is_new_heading) heading = resolve(entry->item.to);
       const auto failure = heading.to ? offer(heading, entry->item) : deliver_without_turn(entry->item);
       if (failure) links::add_refusal(out.refusals, position, static_cast<std::uint8_t>(*failure));
