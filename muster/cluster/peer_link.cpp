@@ -213,7 +213,8 @@ void peer_link::handle_packet(const links::packet& arrived, const batch_handler&
       return first;
     });
     while (batch) {
-      const delivered done = deliver(*batch, joined ? buffer_cache::share(*std::move(joined)) : nullptr);
+      const auto buffer = joined ? buffer_cache::share(std::move(*joined)) : nullptr;
+      const delivered done = deliver(*batch, buffer);
       batch = update([&](shared_state& locked) -> std::optional<byte_view> {
         if (locked.current == mode::closed) return std::nullopt;
         locked.traffic.received += done.count;
