@@ -28,6 +28,8 @@ class byte_writer {
   void id(const uuid& value);
   /// Appends bytes without a length prefix.
   void raw(byte_view content);
+  /// Like `raw`, but an empty writer takes the buffer over instead of copying it.
+  void adopt(bytes content) { out_.empty() ? void(out_ = std::move(content)) : raw(content); }
 
   [[nodiscard]] std::size_t written_bytes() const noexcept { return out_.size(); }
   [[nodiscard]] bytes take() && { return std::move(out_); }

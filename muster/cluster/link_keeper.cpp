@@ -118,6 +118,7 @@ void link_keeper::end() {
   for (const auto& [name, link] : state_.links.with([](auto& links) { return std::exchange(links, {}); })) close(link);
   ticking_.clear();
   on_finished_.clear();
+  buffer_cache::clear();
 }
 
 void link_keeper::handle_effects(const ready& effects) {

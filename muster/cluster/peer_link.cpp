@@ -28,6 +28,8 @@ constexpr std::size_t spare_count = 1024;
 constexpr std::size_t notice_factor = 2;
 /// Limits the packets that one `flush` writes, so that the node's actor also gets to handle its other inputs.
 constexpr std::size_t packets_per_flush_max = 16;
+/// Limits the bytes that one `flush` copies under the lock, for which senders of small messages wait.
+constexpr std::size_t bytes_per_flush_max = std::size_t{256} * 1024;
 /// How many unhandled bytes a guest may have at a member before the guest applies backpressure to its own senders. It
 /// is half of the member's default limit (`guests::quota`), at which the member would stall the whole link.
 constexpr std::size_t guest_budget_bytes = std::size_t{16} * 1024 * 1024;
@@ -272,7 +274,7 @@ peer_link::effects peer_link::poll(shared_state& locked, instant now) const {
   effects out;
   if (!locked.parts || locked.current == mode::closed) return out;
   auto& [sender, receiver, paces] = *locked.parts;
-  while (out.packets.size() < packets_per_flush_max) {
+  for (std::size_t copied_bytes = 0; !out.has_more;) {
     auto next = locked.current == mode::open ? sender.poll_packet(now) : std::nullopt;
     if (!next && !receiver.must_acknowledge()) break;
     links::packet& packet = next ? *next : next.emplace(sender.empty_packet());
@@ -282,10 +284,10 @@ peer_link::effects peer_link::poll(shared_state& locked, instant now) const {
     frame.reserve(outgoing_prefix_.size() + header_bytes + packet.body.size());
     frame.raw(outgoing_prefix_);
     links::encode(packet, frame);
-    packet.body = {};
+    copied_bytes += std::exchange(packet.body, {}).size();
     out.packets.push_back({std::make_shared<const bytes>(std::move(frame).take()), std::move(packet)});
+    out.has_more = out.packets.size() == packets_per_flush_max || copied_bytes >= bytes_per_flush_max;
   }
-  out.has_more = out.packets.size() == packets_per_flush_max;
   out.has_losses = sender.has_losses();
   out.needs_decision = locked.current == mode::undecided && !sender.is_idle();
   return out;

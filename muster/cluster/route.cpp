@@ -6,7 +6,6 @@
 #include "muster/actor/cell.hpp"
 #include "muster/actor/rejection.hpp"
 #include "muster/cluster/buffer_cache.hpp"
-#include "muster/cluster/buffered_message.hpp"
 #include "muster/cluster/frame.hpp"
 #include "muster/cluster/guests/gateway.hpp"
 #include "muster/cluster/link_arrivals.hpp"
@@ -20,9 +19,6 @@ namespace {
 
 /// A gossip frame up to this size holds only a few changes, so the transport's thread may handle it directly.
 constexpr std::size_t small_gossip_bytes = 1024;
-
-/// A message up to this size is encoded with one allocation.
-constexpr std::size_t small_message_bytes = 128;
 
 /// Added to the size of each queued *urgent input* (a membership frame or a connection event), so that empty inputs
 /// count towards the queue's byte limit too.
@@ -55,9 +51,7 @@ result<void> check_for_old_peer(const node_state& state, const peer_link& link,
 }
 
 bytes bytes_of(const outbound_message& message) {
-  if (const auto* const buffered = dynamic_cast<const buffered_message*>(&message)) return buffered->encode();
   byte_writer writer;
-  writer.reserve(small_message_bytes);
   message.write(writer);
   return std::move(writer).take();
 }

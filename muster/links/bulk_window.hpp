@@ -26,7 +26,8 @@ class bulk_window {
   void handle_acknowledged(std::size_t byte_count, duration round_trip, instant now) noexcept {
     used_bytes_ -= byte_count;
     last_ack_ = now;
-    round_trip_min_ = std::min(round_trip_min_, round_trip);
+    // A short piece takes less time on the line, so after its round trip each full piece would seem to be queued.
+    if (byte_count >= piece_bytes_min) round_trip_min_ = std::min(round_trip_min_, round_trip);
     const bool is_queueing = round_trip - round_trip_min_ > delay_max;
     size_bytes_ =
         std::clamp(is_queueing ? size_bytes_ - byte_count / 2 : size_bytes_ + byte_count, bytes_min, bytes_max);

@@ -303,6 +303,10 @@ TEST(large_message, does_not_fill_a_slow_line_but_uses_all_of_it) {
   EXPECT_LT(time, 8500ms);
 }
 
+TEST(large_message, does_not_crawl_on_a_long_slow_line) {
+  EXPECT_LT(send_megabyte(/*bytes_per_tick=*/2500, /*delay_ticks=*/20).first, 7s);  // 2 Mbit/s
+}
+
 TEST(large_message, needs_few_round_trips_on_a_long_fast_line) {
   EXPECT_LT(send_megabyte(/*bytes_per_tick=*/10'000'000, /*delay_ticks=*/10).first, 800ms);
 }

@@ -6,26 +6,9 @@
 #include <vector>
 
 #include "muster/actor/remote_ref.hpp"
-#include "muster/cluster/buffered_message.hpp"
 #include "muster/message/sendable.hpp"
 
 namespace muster::message {
-
-/// Presents a message of type A to the route to other nodes. It refers to the message, and must not outlive it.
-template <sendable A>
-// NOLINTNEXTLINE(cppcoreguidelines-virtual-class-destructor): is final
-class outbound final : public cluster::buffered_message {
- public:
-  outbound(const A& message, const actor_kernel::request_record* record) : message_(message), record_{record} {}
-  [[nodiscard]] std::string_view name() const override { return content_codec<A>::name(message_); }
-  [[nodiscard]] bytes encode() const override { return content_codec<A>::encode(message_); }
-  [[nodiscard]] bool is_barrier() const override { return actor_kernel::is_barrier_message<A>; }
-  [[nodiscard]] const actor_kernel::request_record* request() const override { return record_; }
-
- private:
-  const A& message_;
-  const actor_kernel::request_record* const record_;
-};
 
 /// The local stand-in for a remote actor that accepts messages of type M. Refs to it can be compared, printed and
 /// watched even if M is not `sendable`. A message that is not `sendable` becomes an `unsendable` dead letter.
@@ -45,7 +28,8 @@ class remote_actor final : public actor_kernel::remote_target {
           },
           std::forward<A>(message));
     } else if constexpr (sendable<A>) {
-      return target.send(outbound<A>{message, mode.request}, actor_kernel::type_of<A>, mode.refusal);
+      return target.send(actor_kernel::outbound<A, content_codec<A>>{message, mode.request}, actor_kernel::type_of<A>,
+                         mode.refusal);
     } else {
       return target.refuse(actor_kernel::type_of<A>, mode.refusal);
     }

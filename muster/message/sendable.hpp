@@ -89,11 +89,10 @@ namespace message {
 template <sendable T>
 struct content_codec {
   [[nodiscard]] static std::string_view name(const T&) { return message_name<T>; }
-  [[nodiscard]] static bytes encode(const T& message) {
-    return encode_content(
-        &message, [](writer& out, const void* value) { put<encoding::message>(out, *static_cast<const T*>(value)); });
+  static void write(const T& message, byte_writer& into) {
+    write_content(into, &message,
+                  [](writer& out, const void* value) { put<encoding::message>(out, *static_cast<const T*>(value)); });
   }
-  static void write(const T& message, byte_writer& into) { into.raw(encode(message)); }
   /// Returns nullopt if the bytes are not a valid T.
   [[nodiscard]] static std::optional<T> read(const actor_system& system, byte_reader& from) {
     reader in{from.rest(), &system};

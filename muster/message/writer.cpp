@@ -83,17 +83,17 @@ writer::block::~block() {
   }
 }
 
-bytes encode_content(const void* value, void (*write)(writer& into, const void* value)) {
+void write_content(byte_writer& into, const void* value, void (*write)(writer& into, const void* value)) {
   constexpr std::size_t small_message_bytes = 256;
   writer out;
   out.reserve(small_message_bytes);
   out.u8(content_version);
   write(out, value);
-  if (!out.failed()) return std::move(out).take();
+  if (!out.failed()) return into.adopt(std::move(out).take());
   writer report;
   report.u8(failed_content);
   report.string(out.failure());
-  return std::move(report).take();
+  into.raw(report.written());
 }
 
 }  // namespace muster::message

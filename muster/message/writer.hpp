@@ -70,7 +70,7 @@ class writer {
   std::string failure_;
 };
 
-/// Encodes a whole message: first `content_version`, then the bytes that `write` produces for `value`.
-[[nodiscard]] bytes encode_content(const void* value, void (*write)(writer& into, const void* value));
+/// Writes a whole message: first `content_version`, then the bytes that `write` produces for `value`.
+void write_content(byte_writer& into, const void* value, void (*write)(writer& into, const void* value));
 
 }  // namespace muster::message

@@ -68,8 +68,8 @@ socket_poller::events socket_poller::wait(std::optional<duration> timeout) {
   std::array<epoll_event, events_max> ready{};
   const auto timeout_ms = timeout ? std::chrono::ceil<std::chrono::milliseconds>(*timeout).count() : -1;
   const int count = ::epoll_wait(epoll_.get(), ready.data(), events_max, static_cast<int>(timeout_ms));
-  events out;
-  if (count <= 0) return out;
+  events out{.has_event = count > 0};
+  if (!out.has_event) return out;
   const std::lock_guard lock{mutex_};
   for (const epoll_event& event : std::span{ready}.first(static_cast<std::size_t>(count))) {
     const int source = event.data.fd;

@@ -35,8 +35,9 @@ class socket_poller {
   struct events {
     turn_queue turns{};  ///< the callbacks of the ready sockets; the caller must run each, which then deletes itself
     bool was_interrupted{false};
+    bool has_event{false};  ///< also true if a socket had input but no waiting callback
 
-    [[nodiscard]] bool empty() const noexcept { return turns.empty() && !was_interrupted; }
+    [[nodiscard]] bool empty() const noexcept { return !has_event; }
   };
   /// Waits for events on one of the pool's threads. May return early without events.
   [[nodiscard]] events wait(std::optional<duration> timeout);
