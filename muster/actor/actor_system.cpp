@@ -76,6 +76,8 @@ void actor_system::set_node(actor_node node) { kernel_->set_node(std::move(node)
 
 void actor_system::set_route(std::shared_ptr<remote_route> route) { kernel_->set_route(std::move(route)); }
 
+actor_kernel::spawn_location actor_system::here() const { return {.kernel = kernel_->share()}; }
+
 void actor_system::begin_shutdown() { kernel_->begin_shutdown(); }
 
 bool actor_system::has_stopped() const noexcept { return kernel_->has_stopped(); }

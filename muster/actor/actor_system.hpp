@@ -180,7 +180,7 @@ class actor_system : public actor_kernel::spawning<actor_system> {
   [[nodiscard]] result<void> shutdown(any_duration timeout);
 
   /// Internal: tells `spawn` to create actors below /user.
-  [[nodiscard]] actor_kernel::spawn_location here() const { return {.kernel = kernel_}; }
+  [[nodiscard]] actor_kernel::spawn_location here() const;
 
  private:
   [[nodiscard]] result<actor_kernel::endpoint_ptr> find_on_this_node(const actor_address& address) const;

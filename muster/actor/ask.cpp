@@ -27,8 +27,7 @@ pending_ask::pending_ask(kernel_state& kernel, std::uint64_t number, endpoint_pt
     : endpoint{target && target->is_remote() ? ask_path(number) : std::string{}, actor_incarnation{number},
                local_hash(actor_incarnation{number})},
       kernel_{kernel},
-      kernel_owner_{wanted.asker != nullptr && &wanted.asker->kernel() == &kernel ? nullptr
-                                                                                  : kernel.shared_from_this()},
+      kernel_owner_{wanted.asker != nullptr && &wanted.asker->kernel() == &kernel ? nullptr : kernel.share()},
       target_{std::move(target)},
       timeout_{wanted.timeout},
       record_{make_record(number, kernel_.executor().now(), wanted)},

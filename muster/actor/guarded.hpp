@@ -9,11 +9,13 @@ namespace muster::actor_kernel {
 /// A value with its mutex. Code under the lock must be short, must not call user code, and must not take another of the
 /// kernel's locks. Destroy elements that were removed from the value only after the lock is released.
 ///
-/// The kernel has three exceptions to the rule against a second lock. Under the lock of a shard, `ask_table` calls
-/// `timer_queue`, or locks the shards after it. Under its lock, `timer_queue` calls
-/// `actor_executor::wake_at`. Under its lock, `dead_letters::publish` calls `kernel_state::node` and
-/// `log_relay::write`, which calls `actor_executor::execute`. These calls never take the outer lock, so they cannot
-/// deadlock. Code outside the kernel may hold a lock of its own while it calls the kernel.
+/// The kernel has these exceptions to the rule against a second lock. The inner calls never take the outer lock, so
+/// they cannot deadlock. Code outside the kernel may hold a lock of its own while it calls the kernel.
+/// - Under the lock of a shard, `ask_table` calls `timer_queue`, or locks the shards after it.
+/// - Under its lock, `timer_queue` calls `actor_executor::wake_at`.
+/// - Under its lock, `dead_letters::publish` calls `kernel_state::node` and `log_relay::write`, which calls
+///   `actor_executor::execute`.
+/// - Under the lock of the shutdown's progress, `kernel_state` calls its `directory`.
 template <typename T>
 class guarded {
  public:

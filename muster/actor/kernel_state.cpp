@@ -14,8 +14,20 @@ kernel_state::kernel_state(options settings, actor_executor& runs_on)
                      .log_lines_max = options_.dead_letter_lines_max,
                      .log_window = options_.dead_letter_window}},
       timers_{std::make_shared<timer_queue>(runs_on)},
-      instruments_{runs_on.clock_for_senders(), options_.hooks, overload_log{*this}} {
+      instruments_{runs_on.clock_for_senders(), options_.hooks, overload_log{*this}},
+      numbers_{/*is_parallel=*/runs_on.thread_figures().shared.threads_max > 1} {
   set_node(options_.node);
+}
+
+std::shared_ptr<kernel_state> kernel_state::share() {
+  const std::size_t slot = numbers_.own_slot();
+  if (slot == thread_slots_max) return shared_from_this();
+  std::shared_ptr<kernel_state> own = shares_[slot].pointer.lock();
+  if (!own) {
+    own = {std::make_shared<std::shared_ptr<kernel_state>>(shared_from_this()), this};
+    shares_[slot].pointer = own;
+  }
+  return own;
 }
 
 actor_node kernel_state::node() const {
@@ -37,69 +49,36 @@ void kernel_state::set_route(std::shared_ptr<remote_route> route) {
 
 // --- the directory ---
 
-cell* kernel_state::directory::find(std::string_view path, actor_incarnation incarnation) const {
-  for (auto [next, end] = by_path.equal_range(path); next != end; ++next) {
-    cell& found = *next->second;
-    if (incarnation == any_incarnation ? !found.life().is_superseded() : found.incarnation() == incarnation) {
-      return &found;
-    }
-  }
-  return nullptr;
-}
-
 result<void> kernel_state::add(const boost::intrusive_ptr<cell>& added_cell) {
-  std::vector<std::function<void()>> observers;
-  auto added = directory_.with([&](directory& locked) -> result<void> {
-    const bool accepts_top_level = locked.current_phase == phase::running || locked.current_phase == phase::leaving;
-    if (locked.current_phase == phase::stopped ||
-        (!accepts_top_level && added_cell->tree_level() != cell::level::child)) {
-      return fail(errc::unavailable, "the actor system '{}' is stopping and accepts no new actors", options_.name);
-    }
-    if (added_cell->has_chosen_name() && locked.find(added_cell->path(), any_incarnation) != nullptr &&
-        !added_cell->life().is_superseded()) {
-      return fail(errc::already_exists, "an actor already exists at {}", added_cell->path());
-    }
-    locked.by_path.emplace(added_cell->path(), added_cell);
-    if (added_cell->tree_level() == cell::level::user) locked.user_actors.push_back(*added_cell);
-    if (added_cell->tree_level() == cell::level::system) locked.system_actors.push_back(*added_cell);
-    if (!locked.observers.empty()) observers = observers_of(locked, added_cell->path());
-    return {};
-  });
-  for (const auto& on_change : observers) on_change();
-  return added;
-}
-
-void kernel_state::remove(const cell& stopped) {
-  const auto observers = directory_.with([&](directory& locked) {
-    const auto [first, last] = locked.by_path.equal_range(stopped.path());
-    locked.by_path.erase(std::find_if(first, last, [&](const auto& entry) { return entry.second == &stopped; }));
-    return observers_of(locked, stopped.path());
-  });
-  for (const auto& on_change : observers) on_change();
-}
-
-void kernel_state::add_observer(observer_key key, std::function<void()> on_change) {
-  directory_.with([&](directory& locked) { locked.observers.emplace(key, std::move(on_change)); });
-}
-
-void kernel_state::remove_observer(observer_key key) {
-  // Return the extracted entry, so that its callback is destroyed outside the lock.
-  (void)directory_.with([&](directory& locked) { return locked.observers.extract(key); });
-}
-
-std::vector<std::function<void()>> kernel_state::observers_of(const directory& locked, std::string_view path) {
-  std::vector<std::function<void()>> callbacks;
-  for (auto it = locked.observers.lower_bound({path, 0}); it != locked.observers.end() && it->first.first == path;
-       ++it) {
-    callbacks.push_back(it->second);
+  using enum directory::add_outcome;
+  std::vector<directory::callback> observers;
+  const auto add_system_actor = [&](shutdown_progress& locked) {
+    const auto outcome = directory_.add(added_cell, observers);
+    if (outcome == added) locked.system_actors.push_back(*added_cell);
+    return outcome;
+  };
+  const auto outcome = added_cell->tree_level() == cell::level::system ? progress_.with(add_system_actor)
+                                                                       : directory_.add(added_cell, observers);
+  if (outcome == not_admitted) {
+    return fail(errc::unavailable, "the actor system '{}' is stopping and accepts no new actors", options_.name);
   }
-  return callbacks;
+  if (outcome == path_taken) return fail(errc::already_exists, "an actor already exists at {}", added_cell->path());
+  for (const auto& on_change : observers) on_change();
+  return {};
 }
+
+void kernel_state::remove(const cell& stopped) { directory_.remove(stopped); }
 
 void kernel_state::handle_ended(cell& stopped) {
   if (stopped.tree_level() == cell::level::child) return;
-  run_step(directory_.with([&](directory& locked) {
-    (stopped.tree_level() == cell::level::user ? locked.user_actors : locked.system_actors).erase(stopped);
+  if (stopped.tree_level() == cell::level::user) {
+    // A shutdown sets the flag and then reads the directory. This does the reverse, so one of the two sees that the
+    // last user actor has ended.
+    directory_.handle_user_actor_ended(stopped);
+    if (!awaits_user_actors_) return;
+  }
+  run_step(progress_.with([&](shutdown_progress& locked) {
+    locked.system_actors.erase(stopped);
     return advance_shutdown(locked);
   }));
 }
@@ -121,70 +100,54 @@ void kernel_state::handle_unreadable(std::string_view key_path, std::string_view
 }
 
 void kernel_state::add_mount(std::string prefix, std::weak_ptr<mount> handler) {
-  directory_.with([&](directory& locked) { locked.mounts.emplace_back(std::move(prefix), std::move(handler)); });
+  mounts_.with([&](auto& mounts) { mounts.emplace_back(std::move(prefix), std::move(handler)); });
 }
 
 endpoint_ptr kernel_state::find(std::string_view path, actor_incarnation incarnation) const {
   if (path.starts_with(ask_path_prefix)) {
     if (auto ask = asks_.find(incarnation.value()); ask && ask->path() == path) return ask;
   }
-  std::shared_ptr<mount> matching_mount;
-  endpoint_ptr target = directory_.with([&](const directory& locked) -> endpoint_ptr {
-    for (const auto& [prefix, handler] : locked.mounts) {
-      if (incarnation != any_incarnation || !path.starts_with(prefix)) continue;
-      matching_mount = handler.lock();
-      path.remove_prefix(prefix.size());
-      return nullptr;  // `mount::find` is called below, outside the lock
-    }
-    return locked.find(path, incarnation);
+  if (incarnation != any_incarnation) return directory_.find(path, incarnation);
+  const auto mounted = mounts_.with([&](const auto& mounts) {
+    const auto found = std::ranges::find_if(mounts, [&](const auto& each) { return path.starts_with(each.first); });
+    return found != mounts.end() ? std::optional{std::pair{found->first.size(), found->second.lock()}} : std::nullopt;
   });
-  if (matching_mount) return matching_mount->find(path);
-  return target;
+  if (!mounted) return find(path);
+  const auto& [prefix_length, handler] = *mounted;
+  return handler ? handler->find(path.substr(prefix_length)) : nullptr;
 }
 
-endpoint_ptr kernel_state::find(std::string_view path) const {
-  return directory_.with([&](const directory& locked) -> endpoint_ptr { return locked.find(path, any_incarnation); });
-}
+endpoint_ptr kernel_state::find(std::string_view path) const { return directory_.find(path, any_incarnation); }
 
-std::size_t kernel_state::actor_count() const {
-  return directory_.with([](const directory& locked) { return locked.by_path.size(); });
-}
+std::size_t kernel_state::actor_count() const { return directory_.size(); }
 
-void kernel_state::for_each_actor(const std::function<void(cell&)>& visit) const {
-  // Visit the actors in slices, because holding the directory's lock for long would block every spawn.
-  constexpr std::size_t slice_size = 1024;
-  std::vector<boost::intrusive_ptr<cell>> slice;
-  std::size_t bucket = 0;
-  do {
-    slice.clear();
-    directory_.with([&](const directory& locked) {
-      for (; bucket < locked.by_path.bucket_count() && slice.size() < slice_size; ++bucket) {
-        std::for_each(locked.by_path.begin(bucket), locked.by_path.end(bucket),
-                      [&](const auto& entry) { slice.push_back(entry.second); });
-      }
-    });
-    for (const auto& actor : slice) visit(*actor);
-  } while (!slice.empty());
-}
+void kernel_state::for_each_actor(const std::function<void(cell&)>& visit) const { directory_.for_each(visit); }
 
 // --- shutdown ---
 
-kernel_state::shutdown_step kernel_state::advance_shutdown(directory& locked) {
-  if (locked.current_phase == phase::stopping_user && locked.user_actors.empty()) {
-    locked.current_phase = phase::finishing_sends;
+void kernel_state::enter(shutdown_progress& locked, phase next) {
+  locked.current_phase = next;
+  if (next < phase::stopping_user) return;
+  awaits_user_actors_ = true;
+  directory_.admit_only(next == phase::stopped ? directory::admits::none : directory::admits::children);
+}
+
+kernel_state::shutdown_step kernel_state::advance_shutdown(shutdown_progress& locked) {
+  if (locked.current_phase == phase::stopping_user && !directory_.has_user_actors()) {
+    enter(locked, phase::finishing_sends);
     return {.targets = {}, .finishes_sends = true};
   }
   if (locked.current_phase != phase::stopping_system) return {};
   if (locked.system_actors.empty()) {
-    if (!locked.user_actors.empty()) return {};  // wait for user actors that did not stop in time
-    locked.current_phase = phase::stopped;
+    if (directory_.has_user_actors()) return {};  // wait for user actors that did not stop in time
+    enter(locked, phase::stopped);
     return {.targets = {}, .is_finished = true};
   }
   // Stop the newest system actor first, because it may depend on older ones.
   cell* const newest = locked.system_actors.newest();
   const auto number = newest->incarnation().value();
   if (std::exchange(locked.awaited_actor, number) == number) return {};  // already asked to stop
-  return {.targets = {endpoint_ptr{newest}}, .stop_mode = locked.stop_mode};
+  return {.targets = {newest}, .stop_mode = locked.stop_mode};
 }
 
 void kernel_state::run_step(const shutdown_step& next) {
@@ -200,27 +163,24 @@ void kernel_state::run_step(const shutdown_step& next) {
 }
 
 std::vector<boost::intrusive_ptr<cell>> kernel_state::active_user_actors(placed_actors placed) const {
-  std::vector<boost::intrusive_ptr<cell>> active;
-  directory_.with([&](const directory& locked) {
-    for (const auto& [path, target] : locked.by_path) {
-      if (!path.starts_with("/user/") || (placed == placed_actors::left_out && target->life().is_leased())) continue;
-      if (target->is_busy() || target->instance().used_coroutines() != nullptr) active.push_back(target);
+  return directory_.all([&](const cell& actor) {
+    if (!actor.path().starts_with("/user/") || (placed == placed_actors::left_out && actor.life().is_leased())) {
+      return false;
     }
+    return actor.is_busy() || actor.instance().used_coroutines() != nullptr;
   });
-  std::ranges::sort(active, {}, [](const auto& target) { return target->incarnation(); });
-  return active;
 }
 
 stop_schedule kernel_state::stop_times(std::optional<duration> timeout) const {
-  const auto of_shutdown = directory_.with([](const directory& locked) { return locked.stop_times; });
+  const auto of_shutdown = progress_.with([](const shutdown_progress& locked) { return locked.stop_times; });
   return of_shutdown.value_or(stop_schedule{executor_.now(), timeout.value_or(options_.shutdown_timeout)});
 }
 
 void kernel_state::begin_shutdown(std::optional<duration> timeout) {
   const stop_schedule times = stop_times(timeout);
-  const bool is_first = directory_.with([&](directory& locked) {
+  const bool is_first = progress_.with([&](shutdown_progress& locked) {
     if (locked.current_phase != phase::running) return false;
-    locked.current_phase = phase::leaving;
+    enter(locked, phase::leaving);
     locked.stop_times = times;
     return true;
   });
@@ -235,15 +195,11 @@ void kernel_state::begin_shutdown(std::optional<duration> timeout) {
 
 void kernel_state::stop_user_actors(const stop_schedule& times) {
   for (const auto& active : active_user_actors(placed_actors::left_out)) active->life().stop_when_stalled(times);
-  run_step(directory_.with([](directory& locked) {
+  run_step(progress_.with([&](shutdown_progress& locked) {
     if (locked.current_phase != phase::leaving) return shutdown_step{};
-    locked.current_phase = phase::stopping_user;
-    if (locked.user_actors.empty()) return advance_shutdown(locked);
-    shutdown_step next;
-    for (cell* const target : locked.user_actors) {
-      next.targets.emplace_back(target);
-    }
-    return next;
+    enter(locked, phase::stopping_user);
+    auto targets = directory_.all([](const cell& actor) { return actor.tree_level() == cell::level::user; });
+    return targets.empty() ? advance_shutdown(locked) : shutdown_step{.targets = std::move(targets)};
   }));
 }
 
@@ -256,7 +212,7 @@ result<void> kernel_state::shutdown(duration timeout) {
   }
   // Read the failure from the shared state, because another thread that waits for the shutdown, such as `node::run`,
   // may have timed out first and stored it.
-  auto failure = directory_.with([](const directory& locked) { return locked.stop_failure; });
+  auto failure = progress_.with([](const shutdown_progress& locked) { return locked.stop_failure; });
   if (failure) return fail(*std::move(failure));
   return {};
 }
@@ -272,38 +228,33 @@ bool kernel_state::wait_until_stopped(duration timeout) {
 }
 
 void kernel_state::stop_system_actors() {
-  run_step(directory_.with([](directory& locked) {
+  run_step(progress_.with([&](shutdown_progress& locked) {
     if (locked.current_phase == phase::stopping_user || locked.current_phase == phase::finishing_sends) {
-      locked.current_phase = phase::stopping_system;
+      enter(locked, phase::stopping_system);
     }
     return advance_shutdown(locked);
   }));
 }
 
 void kernel_state::stop_draining() {
-  run_step(directory_.with([](directory& locked) {
+  run_step(progress_.with([&](shutdown_progress& locked) {
     locked.stop_mode = stop_when::now;
-    if (locked.current_phase == phase::leaving) locked.current_phase = phase::stopping_user;
-    if (locked.current_phase == phase::finishing_sends) locked.current_phase = phase::stopping_system;
+    if (locked.current_phase == phase::leaving) enter(locked, phase::stopping_user);
+    if (locked.current_phase == phase::finishing_sends) enter(locked, phase::stopping_system);
     const std::string_view path_prefix = locked.current_phase == phase::stopping_user ? "/user/" : "/";
-    shutdown_step next{.targets = {}, .stop_mode = stop_when::now};
-    for (const auto& [path, target] : locked.by_path) {
-      if (path.starts_with(path_prefix)) next.targets.emplace_back(target);
-    }
-    return next;
+    return shutdown_step{directory_.all([&](const cell& actor) { return actor.path().starts_with(path_prefix); }),
+                         stop_when::now};
   }));
 }
 
 void kernel_state::give_up(duration timeout) {
-  bool finished_meanwhile = false;
-  std::vector<boost::intrusive_ptr<cell>> busy;
-  directory_.with([&](directory& locked) {
-    finished_meanwhile = std::exchange(locked.current_phase, phase::stopped) == phase::stopped;
-    for (const auto& [path, target] : locked.by_path) {
-      busy.push_back(target);
-    }
+  const bool has_finished_meanwhile = progress_.with([&](shutdown_progress& locked) {
+    const phase former = locked.current_phase;
+    enter(locked, phase::stopped);
+    return former == phase::stopped;
   });
-  if (finished_meanwhile) return;
+  if (has_finished_meanwhile) return;
+  auto busy = directory_.all([](const cell&) { return true; });
   std::sort(busy.begin(), busy.end(), [](const auto& a, const auto& b) { return a->path() < b->path(); });
   std::string names;
   constexpr std::size_t names_max = 10;
@@ -315,7 +266,7 @@ void kernel_state::give_up(duration timeout) {
       errc::timed_out,
       fmt::format("in the actor system '{}', {} of the actors did not stop within {} ms: {}", options_.name,
                   busy.size(), std::chrono::duration_cast<std::chrono::milliseconds>(timeout).count(), names)};
-  directory_.with([&](directory& locked) { locked.stop_failure = std::move(timeout_error); });
+  progress_.with([&](shutdown_progress& locked) { locked.stop_failure = std::move(timeout_error); });
   write(event{severity::error, "actors_given_up"}
             .with("system", options_.name)
             .with("actors", names)

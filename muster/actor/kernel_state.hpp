@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <chrono>
 #include <cstdint>
@@ -20,6 +21,8 @@
 #include "muster/actor/guarded.hpp"
 #include "muster/actor/instruments.hpp"
 #include "muster/actor/kernel/ask_table.hpp"
+#include "muster/actor/kernel/directory.hpp"
+#include "muster/actor/kernel/number_source.hpp"
 #include "muster/actor/log_relay.hpp"
 #include "muster/actor/mount.hpp"
 #include "muster/actor/remote.hpp"
@@ -63,10 +66,12 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   [[nodiscard]] timer_queue& timers() noexcept { return *timers_; }
   [[nodiscard]] actor_kernel::instruments& instruments() noexcept { return instruments_; }
   [[nodiscard]] ask_table& asks() noexcept { return asks_; }
-  /// Returns a unique number for an actor, a timer or a `pending_ask`. It is the first of `count` reserved numbers.
-  [[nodiscard]] std::uint64_t next_unique_number(std::uint64_t count = 1) noexcept {
-    return last_number_.fetch_add(count, std::memory_order_relaxed) + 1;
-  }
+  [[nodiscard]] number_source& numbers() noexcept { return numbers_; }
+  /// Returns a number that no other actor, timer or `pending_ask` has. It is the first of `count` reserved numbers.
+  [[nodiscard]] std::uint64_t next_unique_number(std::uint64_t count = 1) noexcept { return numbers_.next(count); }
+  /// Like `shared_from_this`, but each thread gets a reference count of its own, so that threads which spawn or ask do
+  /// not compete for one. Do not make a `weak_ptr` from the result, because it could expire while this object lives.
+  [[nodiscard]] std::shared_ptr<kernel_state> share();
   void write(const event& entry) { log_->write(entry); }
 
   [[nodiscard]] actor_node node() const;
@@ -104,7 +109,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   void for_each_actor(const std::function<void(cell&)>& visit) const;
 
   // The following members are used by `settle`.
-  /// The actors below /user that are busy or may have coroutines, oldest first.
+  /// The actors below /user that are busy or may have coroutines, in the order of their incarnations.
   [[nodiscard]] std::vector<boost::intrusive_ptr<cell>> active_user_actors(placed_actors placed) const;
   /// True while a graceful stop (`settle`) waits for accepted work to finish. Other nodes' new requests to paths below
   /// /user are then rejected, so that they go to another instance of the service.
@@ -133,7 +138,6 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
 
  private:
   friend class path_observation;
-  using observer_key = std::pair<std::string_view, std::uint64_t>;  // a `path_observation`'s path and unique number
 
   enum class phase : std::uint8_t {
     running,
@@ -143,41 +147,28 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
     stopping_system,
     stopped,
   };
-  struct directory {
-    // All actors by path; the keys point into the cells. A path can occur more than once, because the child of a
-    // replaced parent instance may still be running when a new actor takes its name. At most one actor at a path is not
-    // superseded (see `life_driver::is_superseded`).
-    std::unordered_multimap<std::string_view, boost::intrusive_ptr<cell>, path_hash> by_path;
-    // These two lists hold only top-level actors.
-    cell_list user_actors;
-    cell_list system_actors;
-    std::map<observer_key, std::function<void()>> observers;
-    std::vector<std::pair<std::string, std::weak_ptr<mount>>> mounts;
+  struct shutdown_progress {
+    cell_list system_actors;  // only the top-level ones
     phase current_phase{phase::running};
     std::optional<stop_schedule> stop_times;  // set when the shutdown begins
     std::optional<error> stop_failure;        // set if the shutdown has timed out
     std::uint64_t awaited_actor{0};           // the incarnation of the system actor that was last asked to stop
     stop_when stop_mode{stop_when::drained};
-
-    /// Returns null if there is no such actor. `any_incarnation` matches the actor that currently owns the path.
-    [[nodiscard]] cell* find(std::string_view path, actor_incarnation incarnation) const;
   };
 
   struct shutdown_step {
-    std::vector<endpoint_ptr> targets;
+    std::vector<boost::intrusive_ptr<cell>> targets;
     stop_when stop_mode{stop_when::drained};
     bool finishes_sends{false};
     bool is_finished{false};
   };
 
   void fail_asks(const std::function<bool(const pending_ask&)>& matches, const error& cause);
-  void add_observer(observer_key key, std::function<void()> on_change);
-  void remove_observer(observer_key key);
-  /// Returns copies of the callbacks that observe `path`, so that the caller can run them after releasing the lock.
-  [[nodiscard]] static std::vector<std::function<void()>> observers_of(const directory& locked, std::string_view path);
 
+  /// Also tells the directory which new actors the phase admits.
+  void enter(shutdown_progress& locked, phase next);
   /// Returns the next step of the shutdown. The step is empty while the shutdown waits for an actor to stop.
-  [[nodiscard]] static shutdown_step advance_shutdown(directory& locked);
+  [[nodiscard]] shutdown_step advance_shutdown(shutdown_progress& locked);
   void run_step(const shutdown_step& next);
   void stop_user_actors(const stop_schedule& times);
   /// Makes actors stop after their current message, so that their queued messages become dead letters.
@@ -197,8 +188,16 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   std::function<void()> on_shutdown_;
   std::atomic<bool> stopped_{false};
   actor_kernel::instruments instruments_;
-  std::atomic<std::uint64_t> last_number_{0};
-  guarded<directory> directory_;
+  number_source numbers_;
+  struct alignas(cache_line_bytes) thread_share {
+    std::weak_ptr<kernel_state> pointer;
+  };
+  std::array<thread_share, thread_slots_max> shares_;  // by `this_thread_slot`
+  directory directory_;
+  guarded<shutdown_progress> progress_;
+  // True from the phase `stopping_user` on. Until then, a user actor that ends need not take the lock of `progress_`.
+  std::atomic<bool> awaits_user_actors_{false};
+  guarded<std::vector<std::pair<std::string, std::weak_ptr<mount>>>> mounts_;
   guarded<actor_node> node_;
   guarded<std::shared_ptr<remote_route>> route_;
 };

@@ -39,6 +39,10 @@ std::string generated_path(const spawn_location& location, actor_incarnation inc
 
 }  // namespace
 
+spawn_location location_of_children(cell& parent) {
+  return {.kernel = parent.shared_kernel()->share(), .parent = &parent, .tree_level = cell::level::child};
+}
+
 result<cell::init_args> prepare_spawn(const spawn_location& location, const spawn_options& options,
                                       std::string_view actor_type, bool can_restart) {
   if (!options.name.empty()) {
@@ -64,7 +68,9 @@ result<cell::init_args> prepare_spawn(const spawn_location& location, const spaw
     return fail(errc::invalid_argument, "cannot spawn the actor '{}': spawn_options::coroutines_max must be at least 1",
                 options.name);
   }
-  const actor_incarnation incarnation{location.kernel->next_unique_number()};
+  number_source& numbers = location.kernel->numbers();
+  const std::uint64_t own_number = numbers.next_of_this_thread();
+  const actor_incarnation incarnation{own_number != 0 ? own_number : numbers.next()};
   return cell::init_args{
       .kernel = location.kernel,
       .parent = location.parent,

@@ -165,6 +165,7 @@ timer_id start_periodic_timer(cell& owner, duration period, A message) {
                                     make_envelope<repeated_envelope<M, A>>(std::move(message)));
 }
 
+[[nodiscard]] spawn_location location_of_children(cell& parent);
 /// Checks the options, and chooses a new actor's path and incarnation (a number that is unique in the actor system).
 [[nodiscard]] result<cell::init_args> prepare_spawn(const spawn_location& location, const spawn_options& options,
                                                     std::string_view actor_type, bool can_restart);
@@ -416,7 +417,7 @@ void actor_context<M>::unhandled() const {
 
 template <typename M>
 actor_kernel::spawn_location actor_context<M>::here() const {
-  return {.kernel = cell_.shared_kernel(), .parent = &cell_, .tree_level = actor_kernel::cell::level::child};
+  return actor_kernel::location_of_children(cell_);
 }
 
 }  // namespace muster

@@ -62,7 +62,7 @@ std::optional<actor_kernel::tell_outcome> local_actors::deliver(const key_endpoi
 
 actor_kernel::endpoint_ptr local_actors::start(std::size_t slot, std::string_view key, tenure stay) {
   if (by_slot_[slot].contains(key)) return nullptr;
-  auto args = actor_kernel::prepare_spawn({.kernel = setup_.kernel}, setup_.options.actors, /*actor_type=*/{},
+  auto args = actor_kernel::prepare_spawn({.kernel = setup_.kernel->share()}, setup_.options.actors, /*actor_type=*/{},
                                           /*can_restart=*/true);
   if (!args) return nullptr;
   // `prepare_spawn` has chosen a unique path. Append the name of the singleton or entity type, and the key, to make the

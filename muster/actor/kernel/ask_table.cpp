@@ -53,11 +53,10 @@ guarded<ask_table::shard>& ask_table::shard_of(std::uint64_t number) const noexc
 }
 
 std::uint64_t ask_table::next_number(const cell* asker) noexcept {
+  if (const std::uint64_t number = kernel_.numbers().next_of_this_thread()) return number;
   // Choose the shard by the high bits of the actor's hash. They are evenly distributed even if the actors' numbers are
   // multiples of `shard_count` apart.
-  const std::uint64_t wanted = asker != nullptr ? asker->hash() / (SIZE_MAX / shard_count + 1) : 0;
-  const std::uint64_t first = kernel_.next_unique_number(/*count=*/shard_count);
-  return first + (wanted - first) % shard_count;
+  return kernel_.numbers().next_in_shard(asker != nullptr ? asker->hash() / (SIZE_MAX / shard_count + 1) : 0);
 }
 
 bool ask_table::add(pending_ask& ask) {
