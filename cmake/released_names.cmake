@@ -9,6 +9,8 @@ set(MUSTER_RELEASED_HEADERS_FILE ${PROJECT_SOURCE_DIR}/tests/released/0.8.0/head
 set(moves
     "runtime/property_reader|config/property_reader"
     "os/base/|os/"
+    "os/turn_chain|os/next_slot"
+    "os/turn_pace|os/turn_threads"
     "config/programs/|grid/settings/"
     "grid_node/|grid/node/"
     "os/(store|processes|daemon|http)/|grid/\\1/"

@@ -113,9 +113,15 @@ ask_origin ask_origin::here() {
   return running_actor != nullptr ? running_actor->intake().origin_of_asks() : ask_origin{};
 }
 
+inline mailbox::push_result cell::enqueue(envelope& item) noexcept {
+  if (!mailbox_.try_wake(item)) return mailbox_.push(item);
+  inbox_.put_next(std::unique_ptr<envelope>{&item}, instance_.used_coroutines());
+  return mailbox::push_result::wake;
+}
+
 void cell::signal(std::unique_ptr<envelope> item) {
   if (is_decoding_here()) return inbox_.put_next(std::move(item), instance_.used_coroutines());
-  switch (mailbox_.push(*item)) {
+  switch (enqueue(*item)) {
     case mailbox::push_result::queued: (void)item.release(); return;
     case mailbox::push_result::wake:
       (void)item.release();
@@ -138,7 +144,7 @@ tell_outcome cell::push(std::unique_ptr<envelope> item, send_mode mode) {
   meter().handle_entering(*item, *this);
   // Read the message's type before the push: afterwards another thread may own the envelope.
   const bool may_run_inline = can_run_inline() && item->type()->may_run_inline;
-  const mailbox::push_result outcome = mailbox_.push(*item);
+  const mailbox::push_result outcome = enqueue(*item);
   if (outcome == mailbox::push_result::closed) {
     meter().handle_left(*item, *this);
     return intake_.refuse_stopped(*item->type(), mode.refusal);
@@ -152,7 +158,7 @@ tell_outcome cell::offer(envelope& item) {
   if (!intake_.take_place() && !item.has_credit()) return intake_.refuse_full(*item.type(), on_refusal::report);
   if (item.request && !intake_.try_enter(*item.request)) return tell_outcome::overloaded;
   meter().handle_entering(item, *this);
-  const mailbox::push_result outcome = mailbox_.push(item);
+  const mailbox::push_result outcome = enqueue(item);
   if (outcome == mailbox::push_result::wake) executor_.execute(*this);
   if (outcome != mailbox::push_result::closed) return tell_outcome::accepted;
   meter().handle_left(item, *this);

@@ -44,7 +44,7 @@ template <typename Envelope, typename... Args>
 /// A *turn* is one call of `run`, which handles a batch of messages. `mailbox` ensures that one turn runs at a time.
 /// The actor system keeps the cell alive until the actor has stopped, so the executor needs no reference of its own.
 /// The mailbox holds *envelopes*. Each contains a message or a *signal*: an internal notice, such as a stop request.
-class cell : public endpoint, public runnable {
+class cell : public endpoint, public runnable, public short_lived {
  public:
   enum class level : std::uint8_t {
     user,    ///< /user/...
@@ -155,6 +155,8 @@ class cell : public endpoint, public runnable {
   virtual void drop_factory() noexcept = 0;
 
   [[nodiscard]] tell_outcome push(std::unique_ptr<envelope> item, send_mode mode);
+  /// Like `mailbox::push`, but puts the envelope straight into the inbox of an idle actor.
+  [[nodiscard]] mailbox::push_result enqueue(envelope& item) noexcept;
   [[nodiscard]] bool is_decoding_here() const noexcept;
   /// Calls the actor's `on_drained`, unless the actor is waiting for its coroutines or is not running. Returns true if
   /// it made the call.
@@ -177,7 +179,7 @@ class cell : public endpoint, public runnable {
   actor_kernel::intake intake_;
 
   life_driver life_;
-  // Used by the parent's turns or, for a top-level actor, under the lock of the actor system's directory.
+  // Used by the parent's turns or, for a top-level system actor, under the lock of the shutdown's progress.
   cell_list::links siblings_;
   mailbox mailbox_;
   watcher_set watchers_;

@@ -46,6 +46,8 @@ class runnable {
 
   /// The next runnable in the executor's queue. The executor owns this field from `execute` until the turn begins.
   runnable* queued_next{nullptr};
+  /// The executor owns this field too. `os::actor_pool` notes here how deep a new actor is in a growing tree.
+  std::uint8_t spawn_depth{0};
 
  private:
   const turn_kind kind_;

@@ -79,6 +79,15 @@ class mailbox {
     return top == idle_mark() ? push_result::wake : push_result::queued;
   }
 
+  /// If the reader is idle, ends that state and returns true. The caller then acts as the reader until it schedules a
+  /// turn, and passes `item` on by itself. That saves the compare-and-swap of `take`. Any thread may call it.
+  [[nodiscard]] bool try_wake(const envelope& item) noexcept {
+    envelope* top = top_.load(std::memory_order_relaxed);
+    if (top != idle_mark() || !top_.compare_exchange_strong(top, nullptr, std::memory_order_acq_rel)) return false;
+    if (item.is_counted) counted_pushes_.fetch_add(1, std::memory_order_relaxed);
+    return true;
+  }
+
   /// Takes all envelopes, oldest first. Returns null if the mailbox is empty or closed. Reader only.
   [[nodiscard]] envelope* take() noexcept;
   /// Marks the reader idle, unless the mailbox has envelopes or is closed. After a result of true, the caller must not

@@ -55,15 +55,21 @@ void turn_watch::note_operation(const message_type& operation) noexcept {
 }
 
 void turn_watch::forget_actor() noexcept {
-  // Take the lock once, to wait for any reader that loaded the raw pointer to the actor before it was cleared. Such a
-  // reader holds the lock until it has its own reference.
-  if (this_watched_thread != nullptr) this_watched_thread->watch_.threads_.with([](const auto&) {});
+  if (this_watched_thread == nullptr) return;
+  // A reader may have loaded the raw pointer to the actor before it was cleared, from any thread that has run the
+  // actor. The reader sets the flag first, so either this thread sees the flag, or the reader sees the cleared pointer.
+  // The reader holds the lock until it has its own reference.
+  std::atomic_thread_fence(std::memory_order_seq_cst);
+  turn_watch& watch = this_watched_thread->watch_;
+  if (watch.is_reading_) watch.threads_.with([](const auto&) {});
 }
 
 // --- the watching thread ---
 
-std::optional<running_handler> turn_watch::handler_of(const watched_thread& thread, instant now) {
-  cell* const actor = thread.actor_.load(std::memory_order_acquire);
+std::optional<running_handler> turn_watch::handler_of(const watched_thread& thread, instant now) const {
+  is_reading_ = true;
+  const boost::intrusive_ptr<cell> actor{thread.actor_.load()};
+  is_reading_ = false;
   if (actor == nullptr) return std::nullopt;
   const message_type& operation = *thread.operation_.load(std::memory_order_acquire);
   const bool was_seen = thread.operation_count_.load(std::memory_order_relaxed) == thread.seen_count_;

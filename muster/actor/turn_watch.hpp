@@ -26,16 +26,22 @@ class turn_watch {
     watched_thread& operator=(const watched_thread&) = delete;
     ~watched_thread();
 
+    /// From now on, also counts each message that this thread handles in `counter`, unless that is null.
+    void count_messages_in(std::atomic<std::uint64_t>* counter) noexcept { message_count_ = counter; }
+
    private:
     friend class turn_watch;
 
     void note(const message_type& operation) noexcept {
       operation_count_.store(operation_count_.load(std::memory_order_relaxed) + 1, std::memory_order_relaxed);
       operation_.store(&operation, std::memory_order_release);
+      if (message_count_ == nullptr) return;
+      message_count_->store(message_count_->load(std::memory_order_relaxed) + 1, std::memory_order_relaxed);
     }
 
     turn_watch& watch_;
-    // Only the watched thread writes the next three members.
+    // Only the watched thread writes the next four members.
+    std::atomic<std::uint64_t>* message_count_{nullptr};
     std::atomic<cell*> actor_{nullptr};
     std::atomic<const message_type*> operation_{nullptr};
     std::atomic<std::uint64_t> operation_count_{0};
@@ -84,13 +90,15 @@ class turn_watch {
   };
 
   /// Returns the handler that the thread is running, if any. The caller must hold the lock of `threads_`.
-  [[nodiscard]] static std::optional<running_handler> handler_of(const watched_thread& thread, instant now);
+  [[nodiscard]] std::optional<running_handler> handler_of(const watched_thread& thread, instant now) const;
   void report_start(slow_turn turn, instant now);
 
   std::atomic<duration> limit_;
   std::atomic<std::uint64_t> slow_count_{0};
   std::atomic<std::uint64_t> slow_shared_count_{0};
   guarded<std::vector<watched_thread*>> threads_;
+  // True while the holder of that lock may have a raw pointer to an actor; see `forget_actor`.
+  mutable std::atomic<bool> is_reading_{false};
 
   // Only `check` uses the following members, so they need no lock.
   std::vector<slow_turn> logged_;  // slow turns whose start was logged, but not yet their end

@@ -9,11 +9,11 @@
 #include "muster/actor/turn_watch.hpp"
 #include "muster/os/clock.hpp"
 #include "muster/os/metrics_clock.hpp"
+#include "muster/os/next_slot.hpp"
 #include "muster/os/own_threads.hpp"
 #include "muster/os/pool_monitor.hpp"
 #include "muster/os/processors.hpp"
 #include "muster/os/thread_start.hpp"
-#include "muster/os/turn_chain.hpp"
 #include "muster/os/turn_threads.hpp"
 
 namespace muster::os {
@@ -28,7 +28,7 @@ struct actor_pool::parts {
   parts(const actor_pool& pool, const options& settings)
       : watch{settings.slow_turn},
         shared{{.name = settings.name,
-                .shared = pool.threads(),
+                .workers = pool.threads(),
                 .blocking = settings.blocking_threads,
                 .spin = settings.spin,
                 .watch = &watch},
@@ -89,33 +89,30 @@ void actor_pool::submit(runnable& turn) {
 }
 
 void actor_pool::execute(runnable& turn) {
-  // If possible, make `turn` the *successor* of the current turn: it then runs next on this thread, without a queue.
-  if (!turn_chain::try_set_successor(this, turn)) submit(turn);
+  if (!next_slot::try_put(this, turn)) submit(turn);
 }
 
 void actor_pool::execute_first(runnable& turn) {
-  if (turn.turns() != turn_kind::plain && turn.turns() != turn_kind::brief) return execute(turn);
-  if (!turn_chain::try_set_successor(this, turn)) parts_->shared.execute(turn, turn_threads::urgency::may_gather);
+  if (turn.turns() == turn_kind::own_thread) return execute(turn);
+  if (!next_slot::try_put(this, turn)) parts_->shared.execute(turn, turn_threads::cause::spawn);
 }
 
 void actor_pool::execute_here(runnable& turn) {
   if (!allows_inline_turns_) return execute(turn);
-  if (!turn_chain::record_send()) {
-    if (!turn_chain::try_set_successor(this, turn)) parts_->shared.execute(turn, turn_threads::urgency::streamed);
+  if (!next_slot::record_send()) {
+    if (!next_slot::try_put(this, turn)) parts_->shared.execute(turn, turn_threads::cause::stream);
     return;
   }
-  int chain_length = 0;
-  runnable* const successor = turn_chain::run(this, turn, turn_chain::thread_kind::sender, chain_length);
-  if (successor != nullptr) submit(*successor);
+  if (runnable* const left = next_slot::run(this, turn, next_slot::thread_kind::sender)) submit(*left);
   // Touch no member from here on: once all turns have finished, another thread may destroy the pool.
   // Record the send again, so that the time spent in the inline turns is not mistaken for a pause between two sends.
-  (void)turn_chain::record_send();
+  (void)next_slot::record_send();
 }
 
-bool actor_pool::is_at_teller() const noexcept { return turn_chain::is_on_sender_thread(this); }
+bool actor_pool::is_at_teller() const noexcept { return next_slot::is_on_sender_thread(this); }
 
 void actor_pool::hand_over() {
-  if (runnable* const successor = turn_chain::take_successor(this)) submit(*successor);
+  if (runnable* const next = next_slot::take(this)) submit(*next);
 }
 
 result<std::shared_ptr<socket_poller>> actor_pool::poller() { return parts_->shared.poller(); }

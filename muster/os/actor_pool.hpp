@@ -18,8 +18,11 @@ class socket_poller;
 /// The threads that run actor systems. A *turn* is one call of `runnable::run`, in which an actor handles queued
 /// messages. *System actors* are those that `spawn_system` starts; all others are *user actors*.
 ///
+/// User actors run on a fixed number of *workers*, which have a run queue each and steal from one another. The order of
+/// turns is described in docs/reference/actor-api.md#scheduling.
+///
 /// One thread always stays free for timers and for the system actors that never block (`spawn_options::is_brief`), so
-/// user actors cannot delay them. If a user actor blocks, other user actors may wait about 10 ms, until the pool adds a
+/// user actors cannot delay them. If a user actor blocks, other user actors may wait up to 20 ms, until the pool adds a
 /// thread for them. An actor can therefore block until another actor answers. The limit is 256 extra threads.
 ///
 /// A separate thread, the monitor, detects blocked threads, starts new ones, and logs slow turns. It also queues each
@@ -30,7 +33,8 @@ class socket_poller;
 class actor_pool final : public actor_executor {
  public:
   struct options {
-    /// How many `actor_threads::shared` actors run in parallel, not counting blocked ones. 0: `usable_processors()`.
+    /// The number of workers: how many `actor_threads::shared` actors can run in parallel, not counting blocked ones.
+    /// With 0, it is `usable_processors()`.
     std::size_t threads{0};
     std::string name{"actors"};  ///< the prefix of the threads' names
     /// Lets `tell` run a short turn of the receiving system actor inline, on the sender's thread, so that the message

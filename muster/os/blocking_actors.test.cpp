@@ -85,8 +85,8 @@ TEST(blocking_actors, that_wait_for_a_thread_show_in_the_delay_of_the_pool) {
 
 TEST(blocking_actors, never_delay_system_actors_or_timers) {
   constexpr int threads = 8;
-  // The pool replaces blocked threads with up to `lent_max` extra ones.
-  constexpr int user_threads_max = threads + static_cast<int>(turn_schedule::lent_max);
+  // The pool replaces blocked threads with up to `detached_max` extra ones.
+  constexpr int user_threads_max = threads + static_cast<int>(turn_schedule::detached_max);
   actor_system system{"pool", {.runs_on = pool_of(threads)}};
   const auto system_actor = system.spawn_system<request>({.name = "echo", .is_brief = true}, echo);
   const auto user_actor = system.spawn<request>("echo", echo);

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "muster/base/invariant.hpp"
-#include "muster/os/turn_chain.hpp"
+#include "muster/os/next_slot.hpp"
 
 namespace muster::os {
 
@@ -47,10 +47,8 @@ void own_threads::work(thread_state& state) noexcept {
     if (state.scheduled == nullptr) return;
     runnable& turn = *std::exchange(state.scheduled, nullptr);
     lock.unlock();
-    // Run the turn as `user_slot`, which allows user code. Ignore the result: on a dedicated thread, `run` never
-    // returns a further turn to schedule.
-    int chain_length = 0;
-    static_cast<void>(turn_chain::run(pool_, turn, turn_chain::thread_kind::user_slot, chain_length));
+    // Ignore the result: on a dedicated thread, `run` never returns a further turn to schedule.
+    static_cast<void>(next_slot::run(pool_, turn, next_slot::thread_kind::user));
     lock.lock();
   }
 }

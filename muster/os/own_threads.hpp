@@ -17,7 +17,7 @@ namespace muster::os {
 class own_threads {
  public:
   /// `name` is the name of the threads. `pool` is the address of the thread pool that runs the other actors. It is
-  /// never dereferenced, only passed on to `turn_chain::run`, which uses it to tell pools apart.
+  /// never dereferenced, only passed on to `next_slot::run`, which uses it to tell pools apart.
   own_threads(std::string name, const void* pool, actor_kernel::turn_watch& watch)
       : pool_{pool}, watch_{watch}, threads_{std::move(name)} {}
   own_threads(const own_threads&) = delete;

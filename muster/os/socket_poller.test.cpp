@@ -73,6 +73,20 @@ TEST_F(polling_pool, reads_although_no_thread_is_ever_idle) {
   pool.reset();
 }
 
+TEST_F(polling_pool, reads_while_its_worker_is_busy_and_another_thread_keeps_spawning) {
+  actor_system system{"pool", {.runs_on = pool}};
+  system.spawn<int>("busy", [this](auto& self, int) { was_noticed ? self.stop() : self.self().tell(0); }).tell(0);
+  const auto spawn_some = [&] {
+    for (int i = 0; i < 100; ++i) system.spawn<int>("", [](auto& self, int) { self.stop(); }).tell(0);
+  };
+  ASSERT_TRUE(poller->when_readable(source.get(), [this] { was_noticed = true; }));
+  for (int round = 0; round < 10'000 && !was_noticed; ++round) {
+    if (round == 100) send_input();
+    spawn_some();
+  }
+  EXPECT_TRUE(was_noticed.exchange(true));
+}
+
 TEST_F(polling_pool, wakes_a_thread_for_each_turn) {
   actor_system system{"pool", {.runs_on = pool}};
   const auto echo = system.spawn<request>("echo", [](const request& query) { query.reply_to.tell(1); });

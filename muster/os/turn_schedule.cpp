@@ -22,46 +22,54 @@ turn_queue& turn_schedule::queue_of(const runnable& turn) noexcept {
 
 void turn_schedule::push_next(runnable& turn) noexcept {
   turn_queue& queue = queue_of(turn);
-  const bool goes_to_front = &queue != &shared_.waiting || (shared_.running < shared_.slots && free_threads() >= 2);
+  const bool goes_to_front = &queue == &shared_.waiting && shared_.room() != 0 && free_threads() >= 2;
   goes_to_front ? queue.push_front(turn) : queue.push_back(turn);
 }
 
-runnable* turn_schedule::start_turn(slot& turn_slot) noexcept {
-  // A user turn needs two free threads: one to run on, and one that stays free for system turns.
-  const bool can_start_user_turn = waiting_with_slot() != 0 && free_threads() >= 2;
-  if (!system_.empty() && (!can_start_user_turn || system_in_a_row_ < system_in_a_row_max)) {
+turn_schedule::assignment turn_schedule::start() noexcept {
+  // User code needs two free threads: one to run on, and one that stays free for system turns.
+  const bool can_start_user_code = waiting_for_thread() != 0 && free_threads() >= 2;
+  if (!system_.empty() && (!can_start_user_code || system_in_a_row_ < system_in_a_row_max)) {
     ++system_in_a_row_;
     ++running_;
-    turn_slot = slot::system;
-    return &system_.pop();
+    return {role::system, &system_.pop()};
   }
   system_in_a_row_ = 0;
-  if (!can_start_user_turn) return nullptr;
+  if (!can_start_user_code) return {};
+  ++running_;
   // Start the turns of blocking actors first. They have a separate concurrency limit, so they do not displace other
   // user turns.
-  const bool is_blocking = blocking_.waiting_with_slot() != 0;
-  lane& chosen = is_blocking ? blocking_ : shared_;
-  ++chosen.running;
-  ++chosen.started;
-  ++running_;
-  turn_slot = is_blocking ? slot::blocking : slot::shared;
-  return &chosen.waiting.pop();
+  if (blocking_ready() != 0) {
+    ++blocking_.running;
+    ++blocking_.started;
+    return {role::blocking, &blocking_.waiting.pop()};
+  }
+  ++shared_.running;
+  if (!shared_.waiting.empty()) return {role::worker, &shared_.waiting.pop()};
+  search_ = search_state::running;
+  return {role::worker, nullptr};
 }
 
-void turn_schedule::finish_turn(slot turn_slot) noexcept {
+void turn_schedule::finish(role thread_role) noexcept {
   --running_;
-  switch (turn_slot) {
-    case slot::shared: --shared_.running; break;
-    case slot::lent: --lent_slots_; break;
-    case slot::blocking: --blocking_.running; break;
-    case slot::none:
-    case slot::system: break;
+  switch (thread_role) {
+    case role::worker: --shared_.running; break;
+    case role::detached: --detached_; break;
+    case role::blocking: --blocking_.running; break;
+    case role::none:
+    case role::system: break;
   }
 }
 
-void turn_schedule::lend() noexcept {
+void turn_schedule::detach() noexcept {
   --shared_.running;
-  ++lent_slots_;
+  ++detached_;
+}
+
+runnable* turn_schedule::take_for_worker() noexcept {
+  gave_worker_system_turn_ = !system_.empty() && (shared_.waiting.empty() || !gave_worker_system_turn_);
+  turn_queue& queue = gave_worker_system_turn_ ? system_ : shared_.waiting;
+  return queue.empty() ? nullptr : &queue.pop();
 }
 
 }  // namespace muster::os

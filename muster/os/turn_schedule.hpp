@@ -40,111 +40,116 @@ class turn_queue {
   std::size_t size_{0};
 };
 
-/// Decides which turn runs next in a pool, and how many threads are needed. It has no threads itself; `turn_threads`
-/// calls it under a lock.
+/// Decides what each thread of a pool does next, and how many threads are needed. It has the *global queues*, for the
+/// turns that are not in a worker's own queue. It has no threads itself; `turn_threads` calls it under a lock.
 ///
-/// A *system turn* is one of the kind `turn_kind::system`. All others are *user turns*, and each needs a *slot* to run.
-/// There is a fixed number of slots for `turn_kind::blocking`, and a fixed number of *shared* slots for the other user
-/// turns. Also, a user turn starts only if another thread stays free, so system turns never wait for user code. If a
-/// turn holds a shared slot for too long, `turn_threads` can *lend* the slot to a waiting turn; the long turn continues
-/// on its thread.
+/// A *system turn* is one of the kind `turn_kind::system`, and runs on any thread. The number of other threads that run
+/// user code is limited: by the number of workers, and by a separate limit for `turn_kind::blocking`. Also, a thread
+/// starts on user code only if another thread stays free, so system turns never wait for it.
+///
+/// The schedule does not see the workers' queues. It is only asked to let a thread *search* them for turns to steal.
+/// Such a request waits for a worker and a thread as a turn does, and one thread searches at a time.
 class turn_schedule {
  public:
-  /// The kind of slot (permission to run) that a thread holds during a turn. A `system` turn needs none. `lent` means
-  /// that a long turn has given its shared slot to a waiting turn, but is still running.
-  enum class slot : std::uint8_t { none, system, shared, lent, blocking };
-  /// The most long-running turns that may have lent their slots to other turns at the same time. Each costs one extra
-  /// thread.
-  static constexpr std::size_t lent_max = 256;
+  /// What a thread does. A `detached` thread has lost its worker during a long turn, and is still running that turn.
+  enum class role : std::uint8_t { none, system, worker, detached, blocking };
+  enum class search_state : std::uint8_t { none, requested, running };
+  /// The most threads that may be detached at the same time.
+  static constexpr std::size_t detached_max = 256;
 
-  turn_schedule(std::size_t shared_slots, std::size_t blocking_slots) noexcept
-      : shared_{.slots = shared_slots}, blocking_{.slots = blocking_slots} {}
+  struct assignment {
+    role thread_role{role::none};
+    runnable* turn{nullptr};  ///< null for the role `none`, and for a worker that must search
+  };
+
+  turn_schedule(std::size_t workers, std::size_t blocking_max) noexcept
+      : shared_{.running_max = workers}, blocking_{.running_max = blocking_max} {}
 
   void push(runnable& turn) noexcept { queue_of(turn).push_back(turn); }
-  /// Puts the turn at the front of its queue. A turn that needs a shared slot and cannot start now goes to the back
-  /// instead.
+  /// Like `push`, but puts a turn that needs a worker at the front of its queue, if it can start now.
   void push_next(runnable& turn) noexcept;
 
-  /// Returns the next turn for the calling thread and sets `turn_slot` to its slot. Returns null if no turn can start.
-  [[nodiscard]] runnable* start_turn(slot& turn_slot) noexcept;
-  /// Adds the turns that have run as *followers* (see `turn_threads`) to the count of started turns. They bypass the
-  /// queue, so `start_turn` has not counted them.
-  void count_followers(std::uint64_t count) noexcept { shared_.started += count; }
-  void finish_turn(slot turn_slot) noexcept;
-  /// Frees the shared slot of a long turn that is still running, so that a waiting turn can start. When the long turn
-  /// ends, pass `slot::lent` to `finish_turn`.
-  void lend() noexcept;
+  /// Returns what the calling thread does next. Unless that is `role::none`, call `finish` when it is done.
+  [[nodiscard]] assignment start() noexcept;
+  void finish(role thread_role) noexcept;
+  /// Frees the worker of a thread whose turn is still running. That thread passes `role::detached` to `finish`.
+  void detach() noexcept;
+  /// Removes a turn for a thread that has a worker already, or returns null. System turns and others alternate.
+  [[nodiscard]] runnable* take_for_worker() noexcept;
+
+  [[nodiscard]] search_state search() const noexcept { return search_; }
+  void set_search(search_state next) noexcept { search_ = next; }
 
   void add_thread() noexcept { ++threads_; }
   void remove_thread() noexcept { --threads_; }
 
-  /// The number of turns that the existing threads can start now.
+  /// The number of assignments that the existing threads can start now.
   [[nodiscard]] std::size_t startable() const noexcept {
     const std::size_t free = free_threads();
-    return system_.size() + std::min(waiting_with_slot(), free == 0 ? 0 : free - 1);
+    return system_.size() + std::min(waiting_for_thread(), free == 0 ? 0 : free - 1);
   }
-  [[nodiscard]] std::size_t running_shared() const noexcept { return shared_.running; }
-  [[nodiscard]] std::uint64_t started_shared() const noexcept { return shared_.started; }
+  /// Counts neither the turns in the workers' queues, nor those that workers have started.
   [[nodiscard]] actor_kernel::executor_figures figures() const {
-    return {.shared = shared_.figures(), .blocking = blocking_.figures(), .blocked_turns = lent_slots_};
+    return {.shared = shared_.figures(), .blocking = blocking_.figures(), .blocked_turns = detached_};
   }
-  [[nodiscard]] std::size_t blocking_slots() const noexcept { return blocking_.slots; }
+  [[nodiscard]] std::size_t blocking_max() const noexcept { return blocking_.running_max; }
   /// The number of blocking turns that must wait because the limit of concurrent blocking turns is reached.
-  [[nodiscard]] std::size_t blocking_backlog() const noexcept {
-    return blocking_.waiting.size() - blocking_.waiting_with_slot();
-  }
-  /// True if only one turn waits, and the thread of a running turn could take it next.
-  [[nodiscard]] bool has_only_a_follower() const noexcept {
-    return shared_.waiting.size() == 1 && shared_.running != 0 && system_.empty() && blocking_.waiting.empty();
-  }
+  [[nodiscard]] std::size_t blocking_backlog() const noexcept { return blocking_.waiting.size() - blocking_ready(); }
   [[nodiscard]] bool lacks_threads() const noexcept {
-    return threads_ < threads_min() || (waiting_with_slot() != 0 && free_threads() < 2);
+    return threads_ < threads_min() || (waiting_for_thread() != 0 && free_threads() < 2);
   }
-  /// True if the pool has more threads than it needs, so that an idle one may exit. It needs `threads_min()`, plus one
-  /// for each running turn whose slot is `lent` or `blocking`.
+  /// True if the pool has more threads than it needs, so that an idle one may exit.
   [[nodiscard]] bool has_spare_threads() const noexcept {
-    return threads_ > threads_min() + lent_slots_ + blocking_.running;
+    return threads_ > threads_min() + detached_ + blocking_.running;
   }
-  /// True if turns are waiting because there are too few free shared slots, and `lend` could still free one.
-  [[nodiscard]] bool lacks_slots() const noexcept {
-    return shared_.waiting.size() > shared_.waiting_with_slot() && lent_slots_ < lent_max;
-  }
-  [[nodiscard]] bool is_idle() const noexcept { return !has_waiting_turns() && running_ == 0; }
-  [[nodiscard]] bool has_waiting_turns() const noexcept {
-    return !system_.empty() || !shared_.waiting.empty() || !blocking_.waiting.empty();
+  /// True if turns or a search wait because too few workers are idle.
+  [[nodiscard]] bool lacks_workers() const noexcept { return waiting_for_worker() > shared_.room(); }
+  [[nodiscard]] bool may_detach() const noexcept { return lacks_workers() && detached_ < detached_max; }
+  /// True if a turn waits that a thread with a worker can run.
+  [[nodiscard]] bool has_turns_for_workers() const noexcept { return !system_.empty() || !shared_.waiting.empty(); }
+  [[nodiscard]] bool is_idle() const noexcept {
+    return running_ == 0 && !has_turns_for_workers() && blocking_.waiting.empty();
   }
 
  private:
-  /// The queue and the concurrency limit (`slots`) for one kind of user turn: shared or blocking.
+  /// The queue and the concurrency limit for one kind of user turn: shared or blocking.
   struct lane {
-    std::size_t slots;
+    std::size_t running_max;
     std::size_t running{0};
     std::uint64_t started{0};
     turn_queue waiting{};
     [[nodiscard]] actor_kernel::executor_figures::lane figures() const noexcept {
-      return {slots, running, waiting.size(), started};
+      return {running_max, running, waiting.size(), started};
     }
-    /// The number of queued turns that could start without exceeding the concurrency limit.
-    [[nodiscard]] std::size_t waiting_with_slot() const noexcept { return std::min(waiting.size(), slots - running); }
+    [[nodiscard]] std::size_t room() const noexcept { return running_max - running; }
   };
 
   [[nodiscard]] turn_queue& queue_of(const runnable& turn) noexcept;
-  [[nodiscard]] std::size_t waiting_with_slot() const noexcept {
-    return shared_.waiting_with_slot() + blocking_.waiting_with_slot();
+  [[nodiscard]] std::size_t waiting_for_worker() const noexcept {
+    return shared_.waiting.size() + (search_ == search_state::requested ? 1 : 0);
   }
-  [[nodiscard]] std::size_t threads_min() const noexcept { return shared_.slots + 1; }
+  [[nodiscard]] std::size_t blocking_ready() const noexcept {
+    return std::min(blocking_.waiting.size(), blocking_.room());
+  }
+  /// The number of assignments with user code that need only a thread to start.
+  [[nodiscard]] std::size_t waiting_for_thread() const noexcept {
+    return std::min(waiting_for_worker(), shared_.room()) + blocking_ready();
+  }
+  [[nodiscard]] std::size_t threads_min() const noexcept { return shared_.running_max + 1; }
   /// The number of threads that are idle or run a system turn. System turns are short, so their threads count as free.
   [[nodiscard]] std::size_t free_threads() const noexcept {
-    return threads_ - shared_.running - lent_slots_ - blocking_.running;
+    return threads_ - shared_.running - detached_ - blocking_.running;
   }
 
   turn_queue system_;
   lane shared_;
   lane blocking_;
+  search_state search_{search_state::none};
   std::size_t threads_{0};
-  std::size_t lent_slots_{0};
+  std::size_t detached_{0};
   std::size_t running_{0};
   int system_in_a_row_{0};
+  bool gave_worker_system_turn_{false};
 };
 
 }  // namespace muster::os

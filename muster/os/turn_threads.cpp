@@ -3,42 +3,41 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <fstream>
 #include <optional>
 #include <utility>
 
 #include <fmt/format.h>
 
-#include "muster/actor/kernel/block_cache.hpp"
+#include "muster/base/invariant.hpp"
 #include "muster/os/clock.hpp"
-#include "muster/os/turn_chain.hpp"
+#include "muster/os/next_slot.hpp"
 
 namespace muster::os {
 namespace {
 
-using slot = turn_schedule::slot;
-
-/// How often `check_threads` looks for long turns while other turns wait for a *slot*, the permission to run user code
-/// (see `turn_schedule`). A turn that is blocked and was already in progress at the previous check *lends* its slot: a
-/// waiting turn starts on another thread.
+/// How often `check_threads` looks for long turns while all workers are busy and other turns wait. A turn is long if it
+/// was already running at the previous check.
 constexpr duration check_interval{std::chrono::milliseconds{10}};
-/// After any turn has lent its slot, `check_threads` uses this shorter interval for the next `quick_checks` checks,
+/// After it has detached a thread, `check_threads` uses this shorter interval for the next `quick_checks` checks,
 /// because blocked turns tend to come in bursts.
 constexpr duration quick_check_interval{std::chrono::milliseconds{1}};
 constexpr int quick_checks = 20;
-/// After this many checks in which no other turn got a shared slot, a CPU-bound turn gives its slot to a waiting turn.
-/// It gets more time than a blocked turn, because extra threads do not speed up computation. But it cannot keep the
-/// slot forever, because it may be busy-waiting for a queued turn.
+/// After this many checks in which no worker has started a turn, a thread that computes is detached. It gets more time
+/// than a blocked thread, because extra threads do not speed up computation. But it cannot keep its worker forever,
+/// because it may be busy-waiting for a queued turn.
 constexpr std::size_t checks_without_new_turn_max = 10;
-/// The maximum number of threads that one call of `check_threads` inspects.
+/// The maximum number of threads whose state one call of `check_threads` reads from /proc.
 constexpr std::size_t checked_threads_max = 32;
-/// The length of a *nap*, a short sleep after which one idle thread looks for work by itself (see `turn_threads`).
-/// Linux adds 50 microseconds of timer slack. If an actor sends a message while turns are rapid, and then blocks, the
-/// receiver may wait this long.
-constexpr duration nap_length{std::chrono::microseconds{50}};
-/// The most *followers* (see `turn_threads`) that a thread runs in a row. It then updates the count of turns, and polls
-/// the sockets if no other thread does.
-constexpr std::uint64_t followers_max = 31;
+/// How often a worker that has run out of turns tries to steal before it becomes idle. The attempts take about as long
+/// as waking a thread.
+constexpr int steal_attempts = 8;
+/// A worker reads the clock after this many turns, to see whether a sample for `consolidation` is due.
+constexpr std::uint64_t turns_per_clock_read = 64;
+/// The length of `turn_threads::pause`, to which Linux adds 50 microseconds of timer slack. If an actor sends a message
+/// while a thread pauses, and then blocks or computes, the receiver may wait this long.
+constexpr duration pause_length{std::chrono::microseconds{30}};
 
 /// Takes the schedule's lock, and spins briefly before it blocks. The lock is held for far less time than a thread
 /// needs to sleep and wake up.
@@ -63,10 +62,20 @@ bool is_thread_blocked(pid_t thread) {
   return name_end == std::string::npos || name_end + 2 >= text.size() || text[name_end + 2] != 'R';
 }
 
+/// Writes only if the value changes, because a write takes the cache line away from all readers.
+template <typename T>
+void publish(std::atomic<T>& copy, T value) noexcept {
+  if (copy.load(std::memory_order_relaxed) != value) copy.store(value, std::memory_order_relaxed);
+}
+
+bool needs_worker(const runnable& turn) noexcept {
+  return turn.turns() == turn_kind::plain || turn.turns() == turn_kind::brief;
+}
+
 }  // namespace
 
-inline turn_threads::worker*& turn_threads::this_worker() noexcept {
-  thread_local worker* current{nullptr};
+inline turn_threads::thread_state*& turn_threads::this_thread() noexcept {
+  thread_local thread_state* current{nullptr};
   return current;
 }
 
@@ -76,9 +85,12 @@ turn_threads::turn_threads(options settings, const void* pool, std::function<voi
       spin_{settings.spin},
       idle_timeout_{settings.idle_timeout},
       wake_monitor_{std::move(wake_monitor)},
-      schedule_{settings.shared, settings.blocking},
+      workers_(settings.workers),
+      schedule_{settings.workers, settings.blocking},
+      consolidation_{settings.workers},
       threads_{std::move(settings.name)} {
   std::unique_lock lock{mutex_};
+  for (worker& each : workers_) idle_workers_.push_back(&each);
   while (schedule_.lacks_threads() && start_thread(lock)) {
   }
 }
@@ -87,7 +99,7 @@ turn_threads::~turn_threads() {
   {
     const std::lock_guard lock{mutex_};
     is_stopping_ = true;
-    while (idle_workers_ != nullptr) thread_parker::wake(release_idle_thread());
+    while (idle_threads_ != nullptr) thread_parker::wake(release_idle_thread());
     if (poller_) poller_->interrupt();
   }
   threads_.join();
@@ -98,65 +110,77 @@ void turn_threads::drain() {
   became_idle_.wait(lock, [&] { return schedule_.is_idle(); });
 }
 
-void turn_threads::execute(runnable& turn, urgency turn_urgency) {
-  worker* const self = this_worker();
-  const bool may_follow = self != nullptr && self->keeps_followers_of == this && turn.turns() == turn_kind::plain &&
-                          allows_followers_ && self->follower == nullptr;
-  if (may_follow) {
-    // Keep the turn, to run it next on this thread. This races with `park`, which clears `allows_followers_` and then
-    // reads `follower`. This thread sets `follower` and then reads `allows_followers_`, so at least one of the two sees
-    // the other's write.
-    self->follower = &turn;
-    if (allows_followers_ || self->follower.exchange(nullptr) == nullptr) return;
-  }
-  enqueue(turn, turn_urgency);
-}
-
-void turn_threads::queue_follower(worker& keeper) {
-  if (keeper.follower == nullptr) return;
-  if (runnable* const follower = keeper.follower.exchange(nullptr)) schedule_.push(*follower);
-}
-
-void turn_threads::update_allows_followers() {
-  const bool allows = (is_napping_ || waking_ != 0) && !schedule_.has_waiting_turns();
-  if (allows != allows_followers_) allows_followers_ = allows;
-}
-
-void turn_threads::enqueue(runnable& turn, urgency turn_urgency) {
-  wake_up wake;
-  {
-    std::unique_lock lock{mutex_, std::defer_lock};
-    lock_eagerly(lock);
-    const bool is_in_shared_slot = this_worker() != nullptr && this_worker()->keeps_followers_of == this;
-    if (is_in_shared_slot) queue_follower(*this_worker());
-    schedule_.push(turn);
-    update_allows_followers();
-    // If the sender sends in rapid succession, the receiver's turn may be delayed to batch the messages. Allow that
-    // only if the sender is a pool thread in a shared slot, which can run the turn itself when it has finished sending.
-    const bool is_streamed = turn_urgency == urgency::streamed && is_in_shared_slot;
-    has_stream_ = has_stream_ || is_streamed;
-    if (is_napping_ && (is_streamed || turn_urgency == urgency::may_gather || schedule_.has_only_a_follower())) {
-      return wake_monitor_if_needed();
-    }
-    wake = on_schedule_changed();
-  }
-  // Touch no member from here on: the turn may have run, and the pool may be destroyed.
-  wake();
-}
-
 duration turn_threads::blocking_delay() {
   std::unique_lock lock{mutex_, std::defer_lock};
   lock_eagerly(lock);
-  return blocking_pace_.delay(schedule_.blocking_backlog(), schedule_.blocking_slots(), now());
+  return blocking_pace_.delay(schedule_.blocking_backlog(), schedule_.blocking_max(), now());
 }
 
 actor_kernel::executor_figures turn_threads::figures() {
   const std::lock_guard lock{mutex_};
-  return schedule_.figures();
+  actor_kernel::executor_figures out = schedule_.figures();
+  out.shared.started_turns = started_turns();
+  for (const worker& each : workers_) out.shared.waiting_turns += each.size();
+  return out;
+}
+
+std::uint64_t turn_threads::started_turns() const {
+  std::uint64_t sum = 0;
+  for (const worker& each : workers_) sum += each.turn_count();
+  return sum;
+}
+
+// --- scheduling a turn ---
+
+void turn_threads::execute(runnable& turn, cause turn_cause) {
+  thread_state* const self = this_thread();
+  const bool is_on_worker = self != nullptr && self->pool == this && self->last_worker != nullptr;
+  // Spawns from outside count as a stream. Messages count only if a worker sends them, because the worker runs their
+  // receiver itself when it has finished sending.
+  if (!is_on_worker) return push_global(turn, /*is_stream=*/turn_cause == cause::spawn && needs_worker(turn));
+  if (!needs_worker(turn)) return push_global(turn, /*is_stream=*/turn_cause == cause::stream);
+  if (turn_cause == cause::spawn) turn.spawn_depth = run_queue::depth_below(self->spawn_depth);
+  push_local(*self, turn);
+}
+
+inline void turn_threads::push_local(thread_state& self, runnable& turn) {
+  if (!self.last_worker->try_push(&self, turn)) return push_global(turn, /*is_stream=*/false);
+  ensure_search();
+}
+
+void turn_threads::push_local(thread_state& self, const std::vector<runnable*>& turns) {
+  for (runnable* const turn : turns) push_local(self, *turn);
+}
+
+inline void turn_threads::ensure_search() {
+  // This races with `try_end_search`, which clears the flag and then looks into the queue. The queue's lock orders the
+  // two threads, so at least one of them sees the other's write.
+  if (has_search_.load(std::memory_order_relaxed)) return;
+  std::unique_lock lock{mutex_};
+  if (schedule_.search() == search_state::none) schedule_.set_search(search_state::requested);
+  unlock_and_wake(lock);
+}
+
+void turn_threads::push_global(runnable& turn, bool is_stream) {
+  std::unique_lock lock{mutex_, std::defer_lock};
+  lock_eagerly(lock);
+  schedule_.push(turn);
+  // A stream may wait for the end of a pause, so that one wake-up serves many messages or new actors. That matters most
+  // for the cluster's node, which writes its messages to a socket with one system call.
+  has_stream_ = has_stream_ || is_stream;
+  if (is_stream && pausing_ != 0) return publish_schedule();
+  unlock_and_wake(lock);
+}
+
+void turn_threads::unlock_and_wake(pool_lock& lock) {
+  const wake_up wake = on_schedule_changed();
+  lock.unlock();
+  // Touch no member from here on: the turn that was scheduled may have run, and the pool may be destroyed.
+  wake();
 }
 
 const thread_parker* turn_threads::release_idle_thread() {
-  worker& idle = *std::exchange(idle_workers_, idle_workers_->next_idle);
+  thread_state& idle = *std::exchange(idle_threads_, idle_threads_->next_idle);
   idle.parker.release();
   ++waking_;
   return &idle.parker;
@@ -171,103 +195,189 @@ turn_threads::wake_up turn_threads::on_schedule_changed() {
   // Waking one thread is enough, because that thread calls this function again when it starts a turn.
   wake_up wake;
   if (waking_ < schedule_.startable()) {
-    if (idle_workers_ != nullptr) {
+    if (idle_threads_ != nullptr) {
       wake.parker = release_idle_thread();
     } else if (polling_ != 0 && !std::exchange(is_interrupting_, true)) {
       wake.poller = poller_;
     }
   }
-  wake_monitor_if_needed();
+  publish_schedule();
   return wake;
 }
 
-void turn_threads::wake_monitor_if_needed() {
-  const monitor_state needed = schedule_.lacks_threads() ? monitor_state::wake_requested
-                               : schedule_.lacks_slots() ? monitor_state::check_scheduled
-                                                         : monitor_state::idle;
+void turn_threads::publish_schedule() {
+  publish(has_search_, schedule_.search() != search_state::none);
+  publish(has_global_turns_, schedule_.has_turns_for_workers());
+  const monitor_state needed = schedule_.lacks_threads()   ? monitor_state::wake_requested
+                               : schedule_.lacks_workers() ? monitor_state::check_scheduled
+                                                           : monitor_state::idle;
   if (needed > monitor_state_) {
     monitor_state_ = monitor_state::wake_requested;
     wake_monitor_();
   }
 }
 
+// --- running turns ---
+
 void turn_threads::work() noexcept {
-  std::optional<actor_kernel::turn_watch::watched_thread> watched;
-  if (watch_ != nullptr) watched.emplace(*watch_);
-  actor_kernel::block_cache blocks;
-  worker self;
-  this_worker() = &self;
-  self.thread = gettid();
-  runnable* successor = nullptr;
-  int chain_length = 0;
+  thread_state self{.pool = this, .id = gettid()};
+  if (watch_ != nullptr) self.watched.emplace(*watch_);
+  this_thread() = &self;
   std::unique_lock lock{mutex_};
-  workers_.push_back(&self);
+  all_threads_.push_back(&self);
   while (true) {
-    runnable* const turn = schedule_.start_turn(self.current_slot);
-    if (turn == nullptr) {
-      // If turns are queued but none can start, wake the monitor thread. Blocked turns may be holding all the slots,
-      // and only the monitor can free those.
-      if (schedule_.has_waiting_turns()) wake_monitor_if_needed();
-      if (sleep(self, lock)) continue;
+    const auto [thread_role, turn] = schedule_.start();
+    self.current_role = thread_role;
+    if (thread_role == role::worker) {
+      run_with_worker(self, turn, lock);
+    } else if (thread_role != role::none) {
+      run_without_worker(self, *turn, lock);
+    } else if (!sleep(self, lock)) {
       break;
     }
-    // `chain_length` limits how many turns in a row may schedule each other ahead of the queue. Reset it, unless this
-    // turn continues the thread's last chain: `successor` is the turn that this chain had to queue (see below).
-    if (turn != successor) chain_length = 0;
-    ++self.turn_count;
-    const auto blocking_since = self.current_slot == slot::blocking ? std::optional{now()} : std::nullopt;
-    if (blocking_since) blocking_pace_.handle_started(*blocking_since);
-    successor = run(self, *turn, chain_length, lock);
-    if (blocking_since) blocking_pace_.handle_ended(now() - *blocking_since);
-    // If no idle thread polls the sockets, poll them between turns. Otherwise a busy node would not answer the failure
-    // detector's probes.
-    if (poller_ && polling_ == 0) poll(lock, /*spin=*/duration{0}, /*timeout=*/duration{0});
-    schedule_.finish_turn(std::exchange(self.current_slot, slot::none));
-    if (std::exchange(self.lent_while_computing, false)) --lending_.computing_lenders;
-    if (successor != nullptr && chain_length < turn_chain::length_max) {
-      schedule_.push_next(*successor);
-    } else if (successor != nullptr) {
-      schedule_.push(*std::exchange(successor, nullptr));
-    } else if (schedule_.is_idle()) {
-      became_idle_.notify_all();
-    }
   }
-  this_worker() = nullptr;
-  std::erase(workers_, &self);
+  this_thread() = nullptr;
+  std::erase(all_threads_, &self);
   schedule_.remove_thread();
   if (is_stopping_ && poller_) poller_->interrupt();  // wake the next polling thread, so that it exits too
 }
 
-runnable* turn_threads::run(worker& self, runnable& first, int& chain_length, std::unique_lock<std::mutex>& lock) {
-  const wake_up wake = on_schedule_changed();
-  update_allows_followers();
-  const auto kind =
-      self.current_slot == slot::system ? turn_chain::thread_kind::system_slot : turn_chain::thread_kind::user_slot;
-  self.keeps_followers_of = self.current_slot == slot::shared ? this : nullptr;
-  lock.unlock();
-  wake();
-  runnable* successor = turn_chain::run(pool_, first, kind, chain_length);
-  std::uint64_t count = 0;
-  for (; successor == nullptr && count < followers_max && self.follower != nullptr; ++count) {
-    chain_length = 0;
-    if (runnable* const next = self.follower.exchange(nullptr)) {
-      successor = turn_chain::run(pool_, *next, kind, chain_length);
-    }
-  }
+void turn_threads::run_without_worker(thread_state& self, runnable& turn, pool_lock& lock) {
+  const auto blocking_since = self.current_role == role::blocking ? std::optional{now()} : std::nullopt;
+  if (blocking_since) blocking_pace_.handle_started(*blocking_since);
+  unlock_and_wake(lock);
+  const auto kind = blocking_since ? next_slot::thread_kind::user : next_slot::thread_kind::system;
+  runnable* const left = next_slot::run(pool_, turn, kind);
   lock_eagerly(lock);
-  self.keeps_followers_of = nullptr;
-  schedule_.count_followers(count);
-  queue_follower(self);
-  return successor;
+  if (blocking_since) blocking_pace_.handle_ended(now() - *blocking_since);
+  // If no idle thread polls the sockets, poll them between turns. Otherwise a busy node would not answer the failure
+  // detector's probes.
+  if (poller_ && polling_ == 0) poll(lock, /*spin=*/duration{0}, /*timeout=*/duration{0});
+  if (left != nullptr) schedule_.push_next(*left);
+  finish(self);
 }
 
-bool turn_threads::sleep(worker& self, std::unique_lock<std::mutex>& lock) {
+void turn_threads::run_with_worker(thread_state& self, runnable* first, pool_lock& lock) {
+  MUSTER_INVARIANT(!idle_workers_.empty(), "the schedule counts the idle workers");
+  worker& own = *idle_workers_.back();
+  idle_workers_.pop_back();
+  own.set_owner(&self);
+  self.last_worker = &own;
+  self.turns_at_last_check.reset();
+  if (self.watched) self.watched->count_messages_in(&own.message_count);
+  unlock_and_wake(lock);
+
+  steal_result found;
+  if (first == nullptr) {
+    found = steal(workers_, own, consolidates_until_);
+    lock_eagerly(lock);
+    if (found.turns.empty()) {
+      finish(self);
+      if (!found.saw_progress && try_end_search()) return;
+      pause(self, lock);
+      return schedule_.set_search(search_state::requested);
+    }
+    // There may be more to steal, so pass the search on to the next idle worker.
+    schedule_.set_search(search_state::requested);
+    unlock_and_wake(lock);
+  }
+  push_local(self, found.turns);
+  run_worker(self, first != nullptr ? first : own.pop(&self));
+  lock_eagerly(lock);
+  finish(self);
+}
+
+void turn_threads::run_worker(thread_state& self, runnable* first) {
+  worker& own = *self.last_worker;
+  bool is_global = false;
+  for (runnable* next = first; next != nullptr;) {
+    if (needs_worker(*next)) own.count_turn();
+    self.spawn_depth = std::exchange(next->spawn_depth, 0);
+    runnable* const left = next_slot::run(pool_, *next, next_slot::thread_kind::user);
+    if (!own.is_owned_by(&self)) return left != nullptr ? push_global(*left, /*is_stream=*/false) : void();
+    if (own.turn_count() % turns_per_clock_read == 0) balance(self);
+
+    // Global turns and the worker's own alternate, so that neither starve. A global turn runs at once: in the worker's
+    // queue it could be sent back because of a long turn, again and again.
+    const bool owes_own_turn = is_global && (left != nullptr || own.size() != 0);
+    next = has_global_turns_.load(std::memory_order_relaxed) && !owes_own_turn ? take_global() : nullptr;
+    is_global = next != nullptr;
+    if (left != nullptr && next == nullptr && own.size() == 0 && needs_worker(*left)) {
+      next = left;  // no other turn waits, so skip the queue, where this one would cause a search
+    } else if (left != nullptr) {
+      execute(*left);
+    }
+    if (next == nullptr) next = own.pop(&self);
+    for (int attempt = 0; next == nullptr && attempt < steal_attempts && has_search_ && !has_global_turns_; ++attempt) {
+      push_local(self, steal(workers_, own, consolidates_until_).turns);
+      next = own.pop(&self);
+    }
+  }
+}
+
+runnable* turn_threads::take_global() {
+  std::unique_lock lock{mutex_, std::defer_lock};
+  lock_eagerly(lock);
+  runnable* const turn = schedule_.take_for_worker();
+  publish_schedule();
+  return turn;
+}
+
+void turn_threads::balance(thread_state& self) {
+  const instant time = now();
+  if (time < self.next_sample || workers_.size() == 1) return;
+  self.next_sample = time + consolidation::sample_interval;
+  worker& own = *self.last_worker;
+  consolidation::sample latest{.time = time, .own_steps = own.step_count()};
+  for (const worker& each : workers_) latest.all_steps += each.step_count();
+  std::unique_lock lock{mutex_, std::defer_lock};
+  lock_eagerly(lock);
+  const auto target = consolidation_.handle_sample(static_cast<std::size_t>(&own - workers_.data()), latest);
+  publish(consolidates_until_, consolidation_.end());
+  const bool lacks_searcher = schedule_.lacks_workers();
+  lock.unlock();
+  if (target) {
+    const std::vector<runnable*> turns = own.take(SIZE_MAX);
+    workers_[*target].try_give(turns) ? ensure_search() : push_local(self, turns);
+  } else if (lacks_searcher) {
+    // Steal only from a worker that is stuck, as during a consolidation.
+    push_local(self, steal(workers_, own, /*consolidates_until=*/instant_never).turns);
+  }
+}
+
+void turn_threads::finish(thread_state& self) {
+  if (self.current_role == role::worker) make_idle(*self.last_worker);
+  self.last_worker = nullptr;
+  if (self.watched) self.watched->count_messages_in(nullptr);
+  if (std::exchange(self.was_detached_while_computing, false)) --checks_.computing_detached;
+  schedule_.finish(std::exchange(self.current_role, role::none));
+  if (schedule_.is_idle()) became_idle_.notify_all();
+}
+
+void turn_threads::make_idle(worker& released) {
+  released.set_owner(nullptr);
+  move_to_global(released);
+  idle_workers_.push_back(&released);
+}
+
+bool turn_threads::try_end_search() {
+  publish(has_search_, false);
+  const bool has_turns = std::ranges::any_of(workers_, [](worker& each) { return each.has_turns(); });
+  has_turns ? publish(has_search_, true) : schedule_.set_search(search_state::none);
+  return !has_turns;
+}
+
+// --- idle threads ---
+
+bool turn_threads::sleep(thread_state& self, pool_lock& lock) {
   if (is_stopping_) return false;
-  turn_chain::record_pause();
-  if (should_nap()) {
-    is_napping_ = true;
-    park(self, lock, nap_length);
-    is_napping_ = false;
+  // Turns may be queued although none can start. Then blocked threads may hold all workers, and the monitor must act.
+  publish_schedule();
+  next_slot::record_pause();
+  const bool is_streaming = std::exchange(has_stream_, false) && idle_workers_.size() < workers_.size();
+  // A thread reads no sockets during a pause, so another one must.
+  if (is_streaming && pausing_ == 0 && (!poller_ || polling_ != 0)) {
+    pause(self, lock);
     return true;
   }
   const auto timeout = schedule_.has_spare_threads() ? std::optional{idle_timeout_} : std::nullopt;
@@ -275,38 +385,36 @@ bool turn_threads::sleep(worker& self, std::unique_lock<std::mutex>& lock) {
   return park(self, lock, timeout) || !schedule_.has_spare_threads() || schedule_.startable() != 0;
 }
 
-bool turn_threads::should_nap() {
-  const bool is_streaming = std::exchange(has_stream_, false) && schedule_.running_shared() != 0;
-  // A thread does not poll the sockets during a nap (a short, timed sleep). So if the pool has a poller, nap only while
-  // another thread polls.
-  if (is_napping_ || spin_ != duration{0} || (poller_ && polling_ == 0)) return false;
-  return is_streaming || pace_.judge_rapid(schedule_.started_shared(), schedule_.running_shared(), now());
+void turn_threads::pause(thread_state& self, pool_lock& lock) {
+  if (schedule_.startable() != 0) return;
+  if (spin_ != duration{0}) {
+    // The program has chosen low latency over CPU time.
+    lock.unlock();
+    sched_yield();
+    return lock.lock();
+  }
+  ++pausing_;
+  park(self, lock, pause_length);
+  --pausing_;
 }
 
-bool turn_threads::park(worker& self, std::unique_lock<std::mutex>& lock, std::optional<duration> timeout) {
+bool turn_threads::park(thread_state& self, pool_lock& lock, std::optional<duration> timeout) {
   self.parker.prepare();
-  self.next_idle = std::exchange(idle_workers_, &self);
+  self.next_idle = std::exchange(idle_threads_, &self);
   lock.unlock();
   self.parker.spin(spin_);
   self.parker.sleep(timeout);
   lock.lock();
-  // Busy threads may each have kept a turn to run next (a *follower*), relying on this thread to wake up soon. Move
-  // those turns to the queue, so that they are not stuck behind long turns.
-  allows_followers_ = false;
-  for (worker* const other : workers_) queue_follower(*other);
-  wake_monitor_if_needed();
   if (self.parker.is_released()) {
     --waking_;
     return true;
   }
-  // The sleep timed out, so no other thread has removed this one from `idle_workers_`. Remove it here.
-  worker** link = &idle_workers_;
+  // The sleep timed out, so no other thread has removed this one from `idle_threads_`. Remove it here.
+  thread_state** link = &idle_threads_;
   while (*link != &self) link = &(*link)->next_idle;
   *link = self.next_idle;
   return false;
 }
-
-// --- sockets ---
 
 result<std::shared_ptr<socket_poller>> turn_threads::poller() {
   const std::lock_guard lock{mutex_};
@@ -314,11 +422,11 @@ result<std::shared_ptr<socket_poller>> turn_threads::poller() {
   auto made = socket_poller::make();
   if (!made) return made;
   poller_ = *made;
-  while (idle_workers_ != nullptr) thread_parker::wake(release_idle_thread());
+  while (idle_threads_ != nullptr) thread_parker::wake(release_idle_thread());
   return made;
 }
 
-bool turn_threads::poll(std::unique_lock<std::mutex>& lock, duration spin, std::optional<duration> timeout) {
+bool turn_threads::poll(pool_lock& lock, duration spin, std::optional<duration> timeout) {
   ++polling_;
   lock.unlock();
   socket_poller::events found;
@@ -335,9 +443,9 @@ bool turn_threads::poll(std::unique_lock<std::mutex>& lock, duration spin, std::
   return true;
 }
 
-// --- starting threads and lending slots ---
+// --- for the monitor ---
 
-bool turn_threads::start_thread(std::unique_lock<std::mutex>& lock) {
+bool turn_threads::start_thread(pool_lock& lock) {
   // Count the thread before unlocking, so that the schedule does not ask for the same thread twice.
   schedule_.add_thread();
   lock.unlock();
@@ -350,64 +458,77 @@ bool turn_threads::start_thread(std::unique_lock<std::mutex>& lock) {
 instant turn_threads::check_threads() {
   std::unique_lock lock{mutex_};
   const instant now = os::now();
-  if (!schedule_.lacks_slots()) {
-    lending_.checks_without_new_turn = 0;
-  } else if (now >= lending_.next_check) {
-    if (lend_slots(lock)) lending_.quick_checks_left = quick_checks;
-    lending_.next_check = now + (lending_.quick_checks_left > 0 ? quick_check_interval : check_interval);
-    lending_.quick_checks_left = std::max(0, lending_.quick_checks_left - 1);
+  // Once woken, stay for one more check. Workers may be lacking only for moments, and each would wake the monitor
+  // again.
+  const bool stays = monitor_state_ == monitor_state::wake_requested || now < checks_.next_check;
+  if (now >= checks_.next_check) {
+    if (!schedule_.lacks_workers()) {
+      checks_.checks_without_new_turn = 0;
+    } else if (check_long_turns(lock)) {
+      checks_.quick_checks_left = quick_checks;
+    }
+    checks_.next_check = now + (checks_.quick_checks_left > 0 ? quick_check_interval : check_interval);
+    checks_.quick_checks_left = std::max(0, checks_.quick_checks_left - 1);
   }
   if (schedule_.lacks_threads()) {
     const bool has_started = start_thread(lock);
     monitor_state_ = monitor_state::wake_requested;
     return has_started ? now : now + check_interval;
   }
-  monitor_state_ = schedule_.lacks_slots() ? monitor_state::check_scheduled : monitor_state::idle;
-  return monitor_state_ == monitor_state::idle ? instant_never : lending_.next_check;
+  monitor_state_ = stays || schedule_.lacks_workers() ? monitor_state::check_scheduled : monitor_state::idle;
+  return monitor_state_ == monitor_state::idle ? instant_never : checks_.next_check;
 }
 
-bool turn_threads::lend_slots(std::unique_lock<std::mutex>& lock) {
+void turn_threads::move_to_global(worker& source) {
+  for (runnable* const turn : source.take(SIZE_MAX)) schedule_.push(*turn);
+}
+
+bool turn_threads::check_long_turns(pool_lock& lock) {
   struct long_turn {
     pid_t thread;
-    std::uint64_t turn_count;
     bool is_blocked;
   };
+  const auto is_in_long_turn = [](const thread_state& thread) {
+    return thread.current_role == role::worker && thread.turns_at_last_check == thread.last_worker->turn_count();
+  };
   std::vector<long_turn> long_turns;
-  for (worker* const candidate : workers_) {
-    if (candidate->current_slot != slot::shared || long_turns.size() == checked_threads_max) continue;
-    if (std::exchange(candidate->turns_at_last_check, candidate->turn_count) == candidate->turn_count) {
-      long_turns.push_back({candidate->thread, candidate->turn_count, /*is_blocked=*/false});
+  for (thread_state* const thread : all_threads_) {
+    if (is_in_long_turn(*thread)) {
+      move_to_global(*thread->last_worker);
+      if (long_turns.size() < checked_threads_max) long_turns.push_back({thread->id, /*is_blocked=*/false});
+    } else if (thread->current_role == role::worker) {
+      thread->turns_at_last_check = thread->last_worker->turn_count();
     }
   }
-  const bool no_turn_started =
-      std::exchange(lending_.shared_turns_at_last_check, schedule_.started_shared()) == schedule_.started_shared();
-  lending_.checks_without_new_turn = no_turn_started ? lending_.checks_without_new_turn + 1 : 0;
-  if (long_turns.empty()) return false;
+  const std::uint64_t started = started_turns();
+  const bool no_turn_started = std::exchange(checks_.turns_at_last_check, started) == started;
+  checks_.checks_without_new_turn = no_turn_started ? checks_.checks_without_new_turn + 1 : 0;
+  // No worker is idle for a requested search, so find out here whether it is still needed.
+  if (schedule_.search() == search_state::requested) static_cast<void>(try_end_search());
+  if (!schedule_.may_detach()) long_turns.clear();
 
-  lock.unlock();
+  unlock_and_wake(lock);
   for (auto& entry : long_turns) entry.is_blocked = is_thread_blocked(entry.thread);
   lock.lock();
 
-  bool has_lent = false;
-  for (worker* const candidate : workers_) {
-    const auto match = std::find_if(long_turns.begin(), long_turns.end(), [&](const long_turn& turn) {
-      return turn.thread == candidate->thread && turn.turn_count == candidate->turn_count;
-    });
-    if (match == long_turns.end() || candidate->current_slot != slot::shared || !schedule_.lacks_slots()) continue;
+  bool has_detached = false;
+  for (thread_state* const thread : all_threads_) {
+    const auto match = std::ranges::find(long_turns, thread->id, &long_turn::thread);
+    if (match == long_turns.end() || !is_in_long_turn(*thread) || !schedule_.may_detach()) continue;
     if (!match->is_blocked) {
-      // This turn is using the CPU and is not blocked, so wait longer before giving its slot to a waiting turn. The
-      // wait grows with the number of CPU-bound turns that have already given up their slots.
-      if (lending_.checks_without_new_turn < checks_without_new_turn_max * (1 + lending_.computing_lenders)) continue;
-      lending_.checks_without_new_turn = 0;
-      candidate->lent_while_computing = true;
-      ++lending_.computing_lenders;
+      // The wait grows with the number of computing threads that are already detached.
+      if (checks_.checks_without_new_turn < checks_without_new_turn_max * (1 + checks_.computing_detached)) continue;
+      checks_.checks_without_new_turn = 0;
+      thread->was_detached_while_computing = true;
+      ++checks_.computing_detached;
     }
-    candidate->current_slot = slot::lent;
-    schedule_.lend();
-    has_lent = true;
+    thread->current_role = role::detached;
+    make_idle(*thread->last_worker);
+    schedule_.detach();
+    has_detached = true;
     on_schedule_changed()();
   }
-  return has_lent;
+  return has_detached;
 }
 
 }  // namespace muster::os

@@ -18,43 +18,40 @@
 #include "muster/actor/executor.hpp"
 #include "muster/actor/turn_watch.hpp"
 #include "muster/base/instant.hpp"
+#include "muster/os/consolidation.hpp"
 #include "muster/os/socket_poller.hpp"
 #include "muster/os/thread_group.hpp"
 #include "muster/os/thread_parker.hpp"
-#include "muster/os/turn_pace.hpp"
 #include "muster/os/turn_schedule.hpp"
+#include "muster/os/worker.hpp"
 
 namespace muster::os {
 
-/// The threads that actors share, and the lock that guards their `turn_schedule`. A *turn* is one call of
+/// The threads that actors share: a work-stealing scheduler (docs/internals/adr/0061). A *turn* is one call of
 /// `runnable::run`, in which an actor handles some messages. Thread-safe.
 ///
-/// A user turn needs one of a fixed number of *slots* to run (see `turn_schedule`). A long turn may *lend* its slot: a
-/// waiting turn starts on another thread, while the long turn keeps running.
+/// A thread needs a `worker` to run user actors. The turns that it schedules meanwhile go to that worker's run queue,
+/// without the pool's lock. All other turns go to the global queues of `turn_schedule`, which that lock guards. A
+/// thread gives its worker back when it finds nothing to run or to steal, and then parks.
 ///
-/// While turns are rapid (see `turn_pace`), one idle thread *naps*: it sleeps only for a moment, and then looks for
-/// work by itself. Meanwhile no thread is woken for a single user turn, which a busy thread will most likely take
-/// first. A thread also naps while a user turn streams messages to a system actor. That actor then finds more messages
-/// in each of its turns, which matters most for the cluster's node: it writes them to a socket with one system call.
+/// No wake-up is lost, because of this invariant: **while a worker's queue has a turn, a search is requested or
+/// running.** The searching thread tries to steal. It tries again after a short pause as long as other workers are
+/// making progress, so they need not wake a thread for each turn. model/pool.pml checks this protocol.
 ///
-/// A thread that naps or is waking up is a *lookout*. While there is a lookout and the queue is empty, a running turn
-/// may keep one turn that it schedules as its *follower*. The follower runs next in the same slot, without the lock.
-/// If the first turn takes long, the lookout queues the follower, which thus waits no longer than a queued turn.
-///
-/// A separate thread, the *monitor* (`pool_monitor`), calls `check_threads`. That function starts more threads and
-/// looks for turns that take too long, so `execute` never spends time on either.
+/// If no worker is idle for the search, the *monitor* (`pool_monitor`) steps in through `check_threads`. It moves the
+/// turns that wait behind a long turn to the global queue, and *detaches* a blocked thread from its worker.
 class turn_threads {
  public:
   struct options {
     std::string name;
-    std::size_t shared{1};    ///< the most turns of ordinary user actors that run at once
+    std::size_t workers{1};   ///< the most turns of ordinary user actors that run at once
     std::size_t blocking{1};  ///< the most turns of the kind `turn_kind::blocking` that run at once
     duration spin{0};         ///< how long an idle thread busy-waits for work before it sleeps
     /// A thread that the pool no longer needs exits after being idle for this long.
     duration idle_timeout{std::chrono::seconds{5}};
     actor_kernel::turn_watch* watch{nullptr};  ///< logs slow turns; may be null; must outlive this object
   };
-  /// `pool` only identifies the pool that these threads belong to (see turn_chain.hpp). `wake_monitor` must make the
+  /// `pool` only identifies the pool that these threads belong to (see next_slot.hpp). `wake_monitor` must make the
   /// monitor call `check_threads`. `wake_monitor` runs under this object's lock, so it must not call this object.
   turn_threads(options settings, const void* pool, std::function<void()> wake_monitor);
   turn_threads(const turn_threads&) = delete;
@@ -62,16 +59,17 @@ class turn_threads {
   /// Before destruction, call `drain` and then stop the `pool_monitor` thread.
   ~turn_threads();
 
-  enum class urgency : std::uint8_t {
-    normal,
-    may_gather,  ///< the turn may wait for the end of a nap, even if no thread is busy, so that a burst is batched
-    streamed,    ///< the calling thread sends messages in rapid succession, and will probably send more
+  /// Why a turn is scheduled.
+  enum class cause : std::uint8_t {
+    wake,
+    spawn,   ///< it is an actor's first turn
+    stream,  ///< it is a system turn, and the caller sends it messages in rapid succession
   };
-  void execute(runnable& turn, urgency turn_urgency = urgency::normal);
+  void execute(runnable& turn, cause turn_cause = cause::wake);
   /// Waits until no turn runs or waits.
   void drain();
-  /// Starts missing threads, and lets waiting turns start in place of turns that take too long. Returns the time at
-  /// which the monitor thread must call this function again; `wake_monitor` may request an earlier call.
+  /// Starts missing threads, and keeps long turns from holding up others. Returns the time at which the monitor thread
+  /// must call this function again; `wake_monitor` may request an earlier call.
   [[nodiscard]] instant check_threads();
   /// Estimates the time until a new blocking turn would finish; see `actor_executor::blocking_delay`.
   [[nodiscard]] duration blocking_delay();
@@ -82,32 +80,36 @@ class turn_threads {
   [[nodiscard]] result<std::shared_ptr<socket_poller>> poller();
 
  private:
+  using role = turn_schedule::role;
+  using search_state = turn_schedule::search_state;
+  using pool_lock = std::unique_lock<std::mutex>;
+
   /// The state of one thread. It lives on that thread's stack.
-  struct worker {
-    pid_t thread{0};
-    turn_schedule::slot current_slot{turn_schedule::slot::none};
-    std::uint64_t turn_count{0};
-    std::uint64_t turns_at_last_check{0};
-    // True if the current turn gave its slot to a waiting turn because it computed for a long time, not because it
-    // blocked.
-    bool lent_while_computing{false};
-    // The pool for which this thread may keep a turn in `follower`, to run it next. Set only during a turn in a shared
-    // slot.
-    const turn_threads* keeps_followers_of{nullptr};
-    std::atomic<runnable*> follower{nullptr};
-    worker* next_idle{nullptr};
+  struct thread_state {
+    const turn_threads* pool;
+    pid_t id;
+    // Only the thread itself uses these three members.
+    std::optional<actor_kernel::turn_watch::watched_thread> watched{};
+    std::uint8_t spawn_depth{0};  // that of the running turn; see `run_queue`
+    instant next_sample{};        // for `consolidation`
+    // Only the thread itself writes this member, under the pool's lock. It stays set while the thread is detached.
+    worker* last_worker{nullptr};
+    // The pool's lock guards the remaining members.
+    role current_role{role::none};
+    std::optional<std::uint64_t> turns_at_last_check{};
+    bool was_detached_while_computing{false};
+    thread_state* next_idle{nullptr};
     thread_parker parker{};
   };
   /// When the monitor calls `check_threads` next, in order of urgency: never, at `next_check`, or as soon as it can.
   enum class monitor_state : std::uint8_t { idle, check_scheduled, wake_requested };
-  /// The state that `check_threads` keeps between calls, to decide when a long turn must give its slot to a waiting
-  /// turn.
-  struct lending {
+  /// What `check_threads` remembers between calls, to decide when to detach a thread.
+  struct check_history {
     instant next_check{};
     int quick_checks_left{0};  // how many more times `check_threads` uses `quick_check_interval`
-    std::uint64_t shared_turns_at_last_check{0};
+    std::uint64_t turns_at_last_check{0};
     std::size_t checks_without_new_turn{0};
-    std::size_t computing_lenders{0};  // the number of workers with `lent_while_computing` set
+    std::size_t computing_detached{0};  // the number of threads with `was_detached_while_computing` set
   };
   /// A deferred call that wakes one idle thread, or does nothing if it is empty. It is safe to call after unlocking,
   /// even if the pool has been destroyed by then.
@@ -117,58 +119,85 @@ class turn_threads {
     void operator()() const noexcept;
   };
 
-  /// The current thread's worker, or null if the thread does not belong to a pool.
-  [[nodiscard]] static worker*& this_worker() noexcept;
+  // --- without the lock ---
+
+  /// The current thread's state, or null if the thread does not belong to a pool.
+  [[nodiscard]] static thread_state*& this_thread() noexcept;
+  void push_local(thread_state& self, runnable& turn);
+  void push_local(thread_state& self, const std::vector<runnable*>& turns);
+  /// Call this after adding a turn to a worker's queue.
+  void ensure_search();
+  void push_global(runnable& turn, bool is_stream);
+  /// Runs `first` unless it is null, and then other turns until the worker finds no more or the thread is detached.
+  void run_worker(thread_state& self, runnable* first);
+  /// Removes a turn from the global queues for a worker to run now. Returns null if none waits.
+  [[nodiscard]] runnable* take_global();
+  /// If that is due, reports the worker's progress, and moves turns between this busy worker and others.
+  void balance(thread_state& self);
+
+  // --- with the lock; a function that takes it as an argument releases it meanwhile ---
+
   void work() noexcept;
-  void enqueue(runnable& turn, urgency turn_urgency);
-  /// Releases the lock, and runs `first` and the turns that it schedules to run next on this thread. Returns a turn
-  /// that could not run here and that the caller must queue, or null.
-  [[nodiscard]] runnable* run(worker& self, runnable& first, int& chain_length, std::unique_lock<std::mutex>& lock);
-  void queue_follower(worker& keeper);
-  void update_allows_followers();
+  void run_without_worker(thread_state& self, runnable& turn, pool_lock& lock);
+  /// Takes an idle worker, and runs it, beginning with `first`. If that is null, begins with a search.
+  void run_with_worker(thread_state& self, runnable* first, pool_lock& lock);
+  void finish(thread_state& self);
+  /// Takes the worker from its thread, and moves its remaining turns to the global queue.
+  void make_idle(worker& released);
+  /// Ends the search, and returns true, unless a worker has a turn in its queue.
+  [[nodiscard]] bool try_end_search();
   /// Sleeps until there is work. Returns false if the thread should exit.
-  [[nodiscard]] bool sleep(worker& self, std::unique_lock<std::mutex>& lock);
-  [[nodiscard]] bool should_nap();
-  /// Adds this thread to `idle_workers_`, and sleeps until it is woken. Returns false if the timeout expires first.
-  bool park(worker& self, std::unique_lock<std::mutex>& lock, std::optional<duration> timeout);
+  [[nodiscard]] bool sleep(thread_state& self, pool_lock& lock);
+  /// Sleeps for a moment, unless there is work. The caller must look for work afterwards.
+  void pause(thread_state& self, pool_lock& lock);
+  /// Adds this thread to `idle_threads_`, and sleeps until it is woken. Returns false if the timeout expires first.
+  bool park(thread_state& self, pool_lock& lock, std::optional<duration> timeout);
   /// Waits in the poller, and queues the turns of the sockets that have input. Returns false if nothing happened.
-  bool poll(std::unique_lock<std::mutex>& lock, duration spin, std::optional<duration> timeout);
+  bool poll(pool_lock& lock, duration spin, std::optional<duration> timeout);
   /// Takes a thread from the stack of idle threads. The caller wakes that thread after unlocking.
   [[nodiscard]] const thread_parker* release_idle_thread();
-  /// Call this after each change of the schedule. It wakes the monitor if needed, and returns a function that wakes an
+  /// Call this after each change of the schedule. It calls `publish_schedule`, and returns a function that wakes an
   /// idle thread. The caller must invoke that function.
   [[nodiscard]] wake_up on_schedule_changed();
-  void wake_monitor_if_needed();
+  void unlock_and_wake(pool_lock& lock);
+  /// Tells the workers, and if necessary the monitor, about the state of the schedule.
+  void publish_schedule();
   /// Starts one more pool thread. Returns false if the operating system refuses.
-  [[nodiscard]] bool start_thread(std::unique_lock<std::mutex>& lock);
-  /// Lets waiting turns start in place of turns that have run or blocked for too long. Returns true if it freed any
-  /// slot.
-  bool lend_slots(std::unique_lock<std::mutex>& lock);
+  [[nodiscard]] bool start_thread(pool_lock& lock);
+  /// Moves the turns that wait behind long turns to the global queue, and detaches the threads that have held their
+  /// workers for too long. Returns true if it has detached any.
+  bool check_long_turns(pool_lock& lock);
+  void move_to_global(worker& source);
+  [[nodiscard]] std::uint64_t started_turns() const;
 
   const void* const pool_;
   actor_kernel::turn_watch* const watch_;
   const duration spin_;
   const duration idle_timeout_;
   const std::function<void()> wake_monitor_;
+  std::vector<worker> workers_;
 
-  // True while a thread may keep a newly scheduled turn to run next, instead of queueing it. Written under the lock.
-  std::atomic<bool> allows_followers_{false};
+  // Workers read these copies of the guarded state. They are written under the lock, when they change.
+  std::atomic<bool> has_search_{false};
+  std::atomic<bool> has_global_turns_{false};
+  std::atomic<instant> consolidates_until_{instant::min()};
 
-  std::mutex mutex_;
+  alignas(2 * actor_kernel::cache_line_bytes) std::mutex mutex_;
   // Guarded by `mutex_`.
   turn_schedule schedule_;
-  std::vector<worker*> workers_;
-  worker* idle_workers_{nullptr};  // a stack, to reuse the thread with the warmest caches and let spare ones sleep
-  std::size_t waking_{0};          // threads that were woken and have not taken the lock yet
-  std::shared_ptr<socket_poller> poller_;  // never changes once it is set
+  consolidation consolidation_;
+  std::vector<worker*> idle_workers_;  // their queues are empty
+  std::vector<thread_state*> all_threads_;
+  thread_state* idle_threads_{nullptr};    // a stack, to reuse the thread with the warmest caches and let others sleep
+  std::size_t waking_{0};                  // threads that were woken and have not taken the lock yet
+  std::size_t pausing_{0};                 // threads in `pause`
   std::size_t polling_{0};                 // threads in `poll`
+  std::shared_ptr<socket_poller> poller_;  // never changes once it is set
   bool is_interrupting_{false};            // the poller was interrupted, and no thread has received that event yet
-  turn_pace pace_;
+  bool has_stream_{false};                 // a stream was queued since a thread last went to sleep
   actor_kernel::blocking_pace blocking_pace_;
-  bool is_napping_{false};  // a thread sleeps only briefly, and will then look for work without being woken
-  bool has_stream_{false};  // a user turn has scheduled a `streamed` turn since a thread last went to sleep
   monitor_state monitor_state_{monitor_state::idle};
-  lending lending_;
+  check_history checks_;
   bool is_stopping_{false};
   std::condition_variable became_idle_;
 

@@ -11,7 +11,7 @@
 #include <fmt/format.h>
 
 #include "muster/os/actor_pool.test.hpp"
-#include "muster/os/turn_chain.hpp"
+#include "muster/os/next_slot.hpp"
 #include "tests/support/eventually.hpp"
 
 namespace muster::os {
@@ -30,8 +30,8 @@ thread_local thread_counter counted_thread;
 
 TEST(turn_threads, exit_when_they_are_no_longer_needed_for_blocked_turns) {
   constexpr int blocked_turns = 5;
-  // `.shared = 1` lets one turn run at a time. If that turn blocks, `check_threads` starts a thread for the next one.
-  turn_threads threads{{.name = "test", .shared = 1, .idle_timeout = std::chrono::milliseconds{1}},
+  // `.workers = 1` lets one turn run at a time. If that turn blocks, `check_threads` starts a thread for the next one.
+  turn_threads threads{{.name = "test", .workers = 1, .idle_timeout = std::chrono::milliseconds{1}},
                        /*pool=*/nullptr,
                        /*wake_monitor=*/[] {}};
   std::atomic<bool> is_released{false};
@@ -55,7 +55,7 @@ TEST(turn_threads, exit_when_they_are_no_longer_needed_for_blocked_turns) {
   threads.drain();
 }
 
-TEST(turn_threads, do_not_forget_a_turn_that_yields_after_it_has_lent_its_slot) {
+TEST(turn_threads, do_not_forget_a_turn_that_yields_after_its_thread_was_detached) {
   const int pool = 0;
   std::atomic<bool> is_check_requested{false};
   turn_threads threads{
@@ -71,7 +71,7 @@ TEST(turn_threads, do_not_forget_a_turn_that_yields_after_it_has_lent_its_slot) 
   function_turn yielder{/*is_brief=*/false, [&] {
                           if (step == 2) return go_to(3);
                           for (const int earlier : {0, 1}) step.wait(earlier);
-                          EXPECT_TRUE(turn_chain::try_set_successor(&pool, yielder));
+                          EXPECT_TRUE(next_slot::try_put(&pool, yielder));
                         }};
   function_turn blocker{/*is_brief=*/false, [&] {
                           go_to(1);

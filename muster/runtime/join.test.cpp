@@ -205,7 +205,7 @@ TEST(join, a_node_answers_probes_while_user_actors_block_all_threads_that_they_m
   settings.more.membership.suspicion_time = 1s;
   constexpr std::uint64_t probe_count = 100;
   // User actors may use the one thread of b's pool, plus the extra threads that the pool adds while actors block.
-  constexpr std::size_t user_threads = 1 + os::turn_schedule::lent_max;
+  constexpr std::size_t user_threads = 1 + os::turn_schedule::detached_max;
   std::atomic<bool> was_unreachable{false};
   std::atomic<std::size_t> blocked_count{0};
   const program a{"a", settings};

@@ -1,34 +1,26 @@
 #pragma once
 
-#include <array>
 #include <cstddef>
 #include <memory>
 #include <new>
 
 namespace muster::actor_kernel {
 
-/// A per-thread cache of small memory blocks, used by the thread that constructs it. An ask needs nine short-lived
-/// blocks, and the general allocator is five times slower. Any thread may free any block.
+/// A cache of small memory blocks in front of `operator new`, which is several times slower. Any thread may free any
+/// block.
+///
+/// Each thread keeps up to two *batches* of free blocks of each size. A thread that frees more than it allocates, such
+/// as the receiver of a stream, passes its full batches to a shared *depot*, from which the sender takes them. So
+/// threads meet once for each batch, and not for each block (Bonwick and Adams, "Magazines and Vmem", 2001).
 class block_cache {
  public:
-  block_cache() noexcept;
-  block_cache(const block_cache&) = delete;
-  block_cache& operator=(const block_cache&) = delete;
-  ~block_cache();
+  static constexpr std::size_t block_bytes_max = 2048;  ///< larger blocks are not cached
+  static constexpr std::size_t batch_bytes_max = std::size_t{32} * 1024;
+  static constexpr std::size_t depot_batches_max = 16;  ///< for each size
 
-  /// Allocates a block, from this thread's cache if possible. `bytes` must be a multiple of `sizeof(void*)`.
   [[nodiscard]] static void* allocate(std::size_t bytes);
+  /// `bytes` must be the size that was passed to `allocate`.
   static void deallocate(void* block, std::size_t bytes) noexcept;
-
- private:
-  struct free_list {
-    std::size_t count{0};
-    std::array<void*, 7> blocks{};
-  };
-  /// Returns the free list for this size, or null if this thread has no cache or the size is too large.
-  [[nodiscard]] static free_list* free_list_for(std::size_t bytes) noexcept;
-
-  std::array<free_list, 64> free_lists_{};
 };
 
 /// A base for classes whose objects come from the `block_cache`.

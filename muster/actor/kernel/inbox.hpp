@@ -11,7 +11,7 @@ class coroutine_set;
 
 /// The envelopes that an actor has taken from its mailbox and not handled yet, oldest first. *Held* envelopes wait for
 /// the next instance, and are older than the rest. The `coroutines` arguments may be null. Only the actor's turns use
-/// the inbox.
+/// the inbox, and the sender that wakes the actor (see `mailbox::try_wake`).
 class inbox {
  public:
   inbox() = default;

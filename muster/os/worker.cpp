@@ -1,0 +1,82 @@
+#include "muster/os/worker.hpp"
+
+#include <algorithm>
+#include <chrono>
+
+#include "muster/os/clock.hpp"
+
+namespace muster::os {
+namespace {
+
+/// How long `steal` watches the other workers.
+constexpr duration watch_time{std::chrono::microseconds{4}};
+/// While the pool consolidates, a worker counts as stuck only after this time. A theft is costly then, and an interrupt
+/// is enough to stop a worker for `watch_time`.
+constexpr duration consolidated_watch_time{std::chrono::microseconds{40}};
+/// This bounds the time for which a thief holds its victim's lock.
+constexpr std::size_t stolen_max = 256;
+
+}  // namespace
+
+void worker::set_owner(const void* thread) noexcept {
+  const std::lock_guard lock{lock_};
+  owner_.store(thread, std::memory_order_relaxed);
+}
+
+std::vector<runnable*> worker::take(std::size_t count_max) {
+  std::vector<runnable*> taken;
+  taken.reserve(std::min(count_max, size()));
+  const std::lock_guard lock{lock_};
+  while (taken.size() < count_max && queue_.size() != 0) taken.push_back(&queue_.pop_oldest());
+  size_.store(queue_.size(), std::memory_order_relaxed);
+  return taken;
+}
+
+bool worker::try_give(const std::vector<runnable*>& turns) noexcept {
+  const std::lock_guard lock{lock_};
+  if (is_owned_by(nullptr)) return false;
+  for (runnable* const turn : turns) queue_.push(*turn);
+  size_.store(queue_.size(), std::memory_order_relaxed);
+  return true;
+}
+
+bool worker::has_turns() noexcept {
+  const std::lock_guard lock{lock_};
+  return queue_.size() != 0;
+}
+
+steal_result steal(std::span<worker> workers, const worker& thief, instant consolidates_until) {
+  struct observation {
+    worker& victim;
+    std::size_t waiting;
+    std::uint64_t steps;
+  };
+  std::vector<observation> before;
+  // Each thief begins with its own neighbour, so that thieves spread over the victims.
+  const auto own_index = static_cast<std::size_t>(&thief - workers.data());
+  for (std::size_t step = 1; step < workers.size(); ++step) {
+    worker& other = workers[(own_index + step) % workers.size()];
+    if (!other.is_owned_by(nullptr)) before.push_back({other, other.size(), other.step_count()});
+  }
+  if (before.empty()) return {};
+
+  // Read nothing of the other workers while waiting, because each read costs their owners a cache miss.
+  const instant start = now();
+  while (now() - start < watch_time) {
+  }
+  const bool consolidates = start < consolidates_until;
+
+  steal_result result;
+  for (const auto& [victim, waiting, steps] : before) {
+    while (consolidates && waiting != 0 && victim.step_count() == steps && now() - start < consolidated_watch_time) {
+    }
+    const bool is_stuck = victim.step_count() == steps;
+    result.saw_progress = result.saw_progress || !is_stuck;
+    if (is_stuck ? waiting == 0 : waiting < 2 || consolidates) continue;
+    result.turns = victim.take(std::min((victim.size() + 1) / 2, stolen_max));
+    if (!result.turns.empty()) break;
+  }
+  return result;
+}
+
+}  // namespace muster::os
