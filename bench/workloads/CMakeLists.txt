@@ -14,6 +14,14 @@ target_link_libraries(bench-workloads PRIVATE muster_warnings muster_workloads)
 add_executable(bench-workloads-locks EXCLUDE_FROM_ALL locks.main.cpp lock_counter.cpp)
 target_link_libraries(bench-workloads-locks PRIVATE muster_warnings muster_workloads ${CMAKE_DL_LIBS})
 
+# This program has its own functions in place of ThreadSanitizer's library. Only clang calls no others.
+if(MUSTER_SANITIZE STREQUAL "thread" AND CMAKE_CXX_COMPILER_ID MATCHES "Clang")
+  add_executable(bench-workloads-writes EXCLUDE_FROM_ALL writes.main.cpp)
+  target_compile_options(bench-workloads-writes PRIVATE -fno-sanitize=thread)
+  target_link_options(bench-workloads-writes PRIVATE -fno-sanitize=thread)
+  target_link_libraries(bench-workloads-writes PRIVATE muster_warnings muster_workloads)
+endif()
+
 # These are tests of the thread pool, so they are named like its other tests, which the stage tsan-actors runs.
 foreach(setting plain registered)
   foreach(threads 1 2 16)
