@@ -37,7 +37,7 @@ constexpr int steal_attempts = 8;
 constexpr std::uint64_t turns_per_clock_read = 64;
 /// The length of `turn_threads::pause`, to which Linux adds 50 microseconds of timer slack. If an actor sends a message
 /// while a thread pauses, and then blocks or computes, the receiver may wait this long.
-constexpr duration pause_length{std::chrono::microseconds{30}};
+constexpr duration pause_length{std::chrono::microseconds{10}};
 
 /// Takes the schedule's lock, and spins briefly before it blocks. The lock is held for far less time than a thread
 /// needs to sleep and wake up.
