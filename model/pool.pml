@@ -84,9 +84,7 @@ inline push_local() {
 
 inline make_idle(index) {
   owner[index] = nobody;
-  busy_workers--;
-  global_turns = global_turns + queue[index];
-  queue[index] = 0
+  busy_workers--
 }
 
 /* The caller holds the lock, but workers go on between the steps. Sets `count` if a queue has a turn. */
@@ -149,7 +147,7 @@ end_polling:
 searching:
   steal();
   if
-  :: count > 0 ->
+  :: count > 0 || queue[own] > 0 ->
     atomic { LOCKED; search = requested; on_schedule_changed() };
     push_all();
     goto pop

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <span>
 
 #include "muster/actor/executor.hpp"
 
@@ -24,6 +25,7 @@ class run_queue {
   [[nodiscard]] static constexpr std::uint8_t depth_below(std::uint8_t depth) noexcept {
     return static_cast<std::uint8_t>(depth % depth_max + 1);
   }
+  [[nodiscard]] static bool is_in_tree(const runnable& turn) noexcept { return turn.spawn_depth > 1; }
   /// New actors start in the order of their spawning as long as no more than this many wait.
   static constexpr std::size_t in_order_max = 32;
   /// How often in a row newer actors may start in place of the oldest new actor. This keeps a large tree from
@@ -36,9 +38,17 @@ class run_queue {
     if (turn.spawn_depth != 0) new_actors_.push_back(&turn);
     places_.push_back(turn.spawn_depth == 0 ? &turn : nullptr);
   }
+  /// Adds turns of another queue, oldest first. Their new actors count as older than those here, so that they do not
+  /// interrupt the branch of a tree that is growing.
+  void adopt(std::span<runnable* const> turns) {
+    for (runnable* const turn : turns) places_.push_back(turn->spawn_depth == 0 ? turn : nullptr);
+    for (auto turn = turns.rbegin(); turn != turns.rend(); ++turn) {
+      if ((*turn)->spawn_depth != 0) new_actors_.push_front(*turn);
+    }
+  }
   /// Removes the turn that starts next. The queue must not be empty.
   [[nodiscard]] runnable& pop() noexcept {
-    if (places_.front() != nullptr || new_actors_.size() <= in_order_max || new_actors_.back()->spawn_depth == 1 ||
+    if (places_.front() != nullptr || new_actors_.size() <= in_order_max || !is_in_tree(*new_actors_.back()) ||
         passed_over_ == passed_over_max) {
       return pop_oldest();
     }

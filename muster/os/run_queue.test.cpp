@@ -22,6 +22,11 @@ class numbered_queue {
     turns_.emplace_back(number).spawn_depth = from;
     queue_.push(turns_.back());
   }
+  void adopt(numbered_queue& other) {
+    std::vector<runnable*> turns;
+    while (other.size() != 0) turns.push_back(&other.queue_.pop_oldest());
+    queue_.adopt(turns);
+  }
   std::size_t pop() { return static_cast<turn&>(queue_.pop()).number; }
   std::size_t pop_oldest() { return static_cast<turn&>(queue_.pop_oldest()).number; }
   [[nodiscard]] std::size_t size() const { return queue_.size(); }
@@ -114,6 +119,17 @@ TEST(a_run_queue, passes_over_the_oldest_new_actor_a_bounded_number_of_times) {
       queue.push(descendant, newer);
     }
   }
+}
+
+TEST(a_run_queue, goes_on_with_its_own_branch_after_it_has_adopted_others) {
+  numbered_queue own;
+  numbered_queue other;
+  own.push(descendant, 1'000);
+  for (std::size_t number = 0; number < 2 * run_queue::in_order_max; ++number) other.push(descendant, number);
+  own.adopt(other);
+  EXPECT_EQ(own.pop(), 1'000U);
+  EXPECT_EQ(own.pop(), 2 * run_queue::in_order_max - 1);
+  EXPECT_EQ(own.pop_oldest(), 0U);
 }
 
 TEST(a_run_queue, gives_a_thief_the_oldest_actor_of_a_tree) {

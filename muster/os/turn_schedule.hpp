@@ -108,7 +108,7 @@ class turn_schedule {
   /// True if a turn waits that a thread with a worker can run.
   [[nodiscard]] bool has_turns_for_workers() const noexcept { return !system_.empty() || !shared_.waiting.empty(); }
   [[nodiscard]] bool is_idle() const noexcept {
-    return running_ == 0 && !has_turns_for_workers() && blocking_.waiting.empty();
+    return running_ == 0 && search_ == search_state::none && !has_turns_for_workers() && blocking_.waiting.empty();
   }
 
  private:

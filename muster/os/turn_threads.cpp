@@ -135,11 +135,13 @@ std::uint64_t turn_threads::started_turns() const {
 void turn_threads::execute(runnable& turn, cause turn_cause) {
   thread_state* const self = this_thread();
   const bool is_on_worker = self != nullptr && self->pool == this && self->last_worker != nullptr;
+  if (turn_cause == cause::spawn && needs_worker(turn)) {
+    turn.spawn_depth = run_queue::depth_below(is_on_worker ? self->spawn_depth : 0);
+  }
   // Spawns from outside count as a stream. Messages count only if a worker sends them, because the worker runs their
   // receiver itself when it has finished sending.
   if (!is_on_worker) return push_global(turn, /*is_stream=*/turn_cause == cause::spawn && needs_worker(turn));
   if (!needs_worker(turn)) return push_global(turn, /*is_stream=*/turn_cause == cause::stream);
-  if (turn_cause == cause::spawn) turn.spawn_depth = run_queue::depth_below(self->spawn_depth);
   push_local(*self, turn);
 }
 
@@ -148,8 +150,10 @@ inline void turn_threads::push_local(thread_state& self, runnable& turn) {
   ensure_search();
 }
 
-void turn_threads::push_local(thread_state& self, const std::vector<runnable*>& turns) {
-  for (runnable* const turn : turns) push_local(self, *turn);
+void turn_threads::adopt(thread_state& self, const std::vector<runnable*>& turns) {
+  if (turns.empty()) return;
+  if (self.last_worker->try_give(turns)) return ensure_search();
+  for (runnable* const turn : turns) push_global(*turn, /*is_stream=*/false);
 }
 
 inline void turn_threads::ensure_search() {
@@ -269,9 +273,9 @@ void turn_threads::run_with_worker(thread_state& self, runnable* first, pool_loc
 
   steal_result found;
   if (first == nullptr) {
-    found = steal(workers_, own, consolidates_until_);
+    if (own.size() == 0) found = steal(workers_, own, consolidates_until_);
     lock_eagerly(lock);
-    if (found.turns.empty()) {
+    if (found.turns.empty() && own.size() == 0) {
       finish(self);
       if (!found.saw_progress && try_end_search()) return;
       pause(self, lock);
@@ -281,7 +285,7 @@ void turn_threads::run_with_worker(thread_state& self, runnable* first, pool_loc
     schedule_.set_search(search_state::requested);
     unlock_and_wake(lock);
   }
-  push_local(self, found.turns);
+  adopt(self, found.turns);
   run_worker(self, first != nullptr ? first : own.pop(&self));
   lock_eagerly(lock);
   finish(self);
@@ -309,7 +313,7 @@ void turn_threads::run_worker(thread_state& self, runnable* first) {
     }
     if (next == nullptr) next = own.pop(&self);
     for (int attempt = 0; next == nullptr && attempt < steal_attempts && has_search_ && !has_global_turns_; ++attempt) {
-      push_local(self, steal(workers_, own, consolidates_until_).turns);
+      adopt(self, steal(workers_, own, consolidates_until_).turns);
       next = own.pop(&self);
     }
   }
@@ -338,10 +342,10 @@ void turn_threads::balance(thread_state& self) {
   lock.unlock();
   if (target) {
     const std::vector<runnable*> turns = own.take(SIZE_MAX);
-    workers_[*target].try_give(turns) ? ensure_search() : push_local(self, turns);
+    workers_[*target].try_give(turns) ? ensure_search() : adopt(self, turns);
   } else if (lacks_searcher) {
     // Steal only from a worker that is stuck, as during a consolidation.
-    push_local(self, steal(workers_, own, /*consolidates_until=*/instant_never).turns);
+    adopt(self, steal(workers_, own, /*consolidates_until=*/instant_never).turns);
   }
 }
 
@@ -356,7 +360,6 @@ void turn_threads::finish(thread_state& self) {
 
 void turn_threads::make_idle(worker& released) {
   released.set_owner(nullptr);
-  move_to_global(released);
   idle_workers_.push_back(&released);
 }
 
@@ -364,6 +367,7 @@ bool turn_threads::try_end_search() {
   publish(has_search_, false);
   const bool has_turns = std::ranges::any_of(workers_, [](worker& each) { return each.has_turns(); });
   has_turns ? publish(has_search_, true) : schedule_.set_search(search_state::none);
+  if (schedule_.is_idle()) became_idle_.notify_all();
   return !has_turns;
 }
 
@@ -479,8 +483,16 @@ instant turn_threads::check_threads() {
   return monitor_state_ == monitor_state::idle ? instant_never : checks_.next_check;
 }
 
-void turn_threads::move_to_global(worker& source) {
-  for (runnable* const turn : source.take(SIZE_MAX)) schedule_.push(*turn);
+void turn_threads::relieve(worker& stalled) {
+  // The global queue starts all its actors in order, so it would let a tree grow breadth first. Move only the oldest
+  // actor of a tree, and leave the others to thieves or to the next check.
+  std::vector<runnable*> kept;
+  std::size_t tree_count = 0;
+  for (runnable* const turn : stalled.take(SIZE_MAX)) {
+    run_queue::is_in_tree(*turn) && tree_count++ != 0 ? kept.push_back(turn) : schedule_.push(*turn);
+  }
+  const bool has_owner = stalled.try_give(kept);
+  MUSTER_INVARIANT(has_owner, "a worker loses its owner only under the pool's lock");
 }
 
 bool turn_threads::check_long_turns(pool_lock& lock) {
@@ -494,7 +506,7 @@ bool turn_threads::check_long_turns(pool_lock& lock) {
   std::vector<long_turn> long_turns;
   for (thread_state* const thread : all_threads_) {
     if (is_in_long_turn(*thread)) {
-      move_to_global(*thread->last_worker);
+      relieve(*thread->last_worker);
       if (long_turns.size() < checked_threads_max) long_turns.push_back({thread->id, /*is_blocked=*/false});
     } else if (thread->current_role == role::worker) {
       thread->turns_at_last_check = thread->last_worker->turn_count();

@@ -124,7 +124,8 @@ class turn_threads {
   /// The current thread's state, or null if the thread does not belong to a pool.
   [[nodiscard]] static thread_state*& this_thread() noexcept;
   void push_local(thread_state& self, runnable& turn);
-  void push_local(thread_state& self, const std::vector<runnable*>& turns);
+  /// Adds turns that were taken from a queue to the thread's worker.
+  void adopt(thread_state& self, const std::vector<runnable*>& turns);
   /// Call this after adding a turn to a worker's queue.
   void ensure_search();
   void push_global(runnable& turn, bool is_stream);
@@ -142,7 +143,7 @@ class turn_threads {
   /// Takes an idle worker, and runs it, beginning with `first`. If that is null, begins with a search.
   void run_with_worker(thread_state& self, runnable* first, pool_lock& lock);
   void finish(thread_state& self);
-  /// Takes the worker from its thread, and moves its remaining turns to the global queue.
+  /// Takes the worker from its thread. Its queue stays with it, for its next thread or for thieves.
   void make_idle(worker& released);
   /// Ends the search, and returns true, unless a worker has a turn in its queue.
   [[nodiscard]] bool try_end_search();
@@ -167,7 +168,8 @@ class turn_threads {
   /// Moves the turns that wait behind long turns to the global queue, and detaches the threads that have held their
   /// workers for too long. Returns true if it has detached any.
   bool check_long_turns(pool_lock& lock);
-  void move_to_global(worker& source);
+  /// Moves the turns of a worker whose own turn is long to the global queue.
+  void relieve(worker& stalled);
   [[nodiscard]] std::uint64_t started_turns() const;
 
   const void* const pool_;
@@ -186,7 +188,7 @@ class turn_threads {
   // Guarded by `mutex_`.
   turn_schedule schedule_;
   consolidation consolidation_;
-  std::vector<worker*> idle_workers_;  // their queues are empty
+  std::vector<worker*> idle_workers_;  // a queue may still have turns, which a search finds
   std::vector<thread_state*> all_threads_;
   thread_state* idle_threads_{nullptr};    // a stack, to reuse the thread with the warmest caches and let others sleep
   std::size_t waking_{0};                  // threads that were woken and have not taken the lock yet

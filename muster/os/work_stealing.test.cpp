@@ -50,7 +50,8 @@ struct endless_spawner final : actor<int> {
 class pool_test : public ::testing::Test {
  protected:
   explicit pool_test(std::size_t workers) : pool_{pool_of({.threads = workers, .name = "stealing"})} {}
-  void TearDown() override {
+  void TearDown() override { end_test(); }
+  void end_test() {
     is_over_ = true;
     is_over_.notify_all();
     EXPECT_TRUE(system_.shutdown(test_timeout));
@@ -230,8 +231,10 @@ TEST_P(workers, keep_a_ping_pong_on_one_thread) {
   EXPECT_LT(moves, hits / 10);
 }
 
-TEST_P(workers, grow_a_tree_of_actors_depth_first) {
+TEST_P(workers, grow_a_tree_of_actors_depth_first_even_if_some_of_them_block) {
   struct tree {
+    const std::atomic<bool>& is_over;
+    std::atomic<std::size_t> finished{0};
     std::atomic<std::size_t> alive{1};
     std::atomic<std::size_t> alive_max{0};
   };
@@ -249,16 +252,18 @@ TEST_P(workers, grow_a_tree_of_actors_depth_first) {
       --counts.alive;
       parent.tell(0);
       self.stop();
+      if (depth == 0 && ++counts.finished % 2'000 == 0) counts.is_over.wait(false);
     }
     tree& counts;
     actor_ref<int> parent;
     int depth;
     int reports{0};
   };
-  tree counts;
+  tree counts{is_over_};
   system_.spawn<branch>("", std::ref(counts), spawn_recorder(), /*levels=*/5);
-  ASSERT_TRUE(eventually([&] { return recorded_ != 0; }));
-  EXPECT_LT(counts.alive_max, 2'000 + 2'000 * GetParam()) << "the tree has 111,111 actors";
+  EXPECT_TRUE(eventually([&] { return recorded_ != 0; }));
+  EXPECT_LT(counts.alive_max, 3'000 + 1'500 * GetParam()) << "the tree has 111,111 actors";
+  end_test();
 }
 
 TEST_P(workers, count_the_turns_in_their_own_queues) {

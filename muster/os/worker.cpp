@@ -35,7 +35,7 @@ std::vector<runnable*> worker::take(std::size_t count_max) {
 bool worker::try_give(const std::vector<runnable*>& turns) noexcept {
   const std::lock_guard lock{lock_};
   if (is_owned_by(nullptr)) return false;
-  for (runnable* const turn : turns) queue_.push(*turn);
+  queue_.adopt(turns);
   size_.store(queue_.size(), std::memory_order_relaxed);
   return true;
 }
@@ -56,7 +56,8 @@ steal_result steal(std::span<worker> workers, const worker& thief, instant conso
   const auto own_index = static_cast<std::size_t>(&thief - workers.data());
   for (std::size_t step = 1; step < workers.size(); ++step) {
     worker& other = workers[(own_index + step) % workers.size()];
-    if (!other.is_owned_by(nullptr)) before.push_back({other, other.size(), other.step_count()});
+    const std::size_t waiting = other.size();
+    if (waiting != 0 || !other.is_owned_by(nullptr)) before.push_back({other, waiting, other.step_count()});
   }
   if (before.empty()) return {};
 
