@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -68,6 +69,20 @@ class run_queue {
     oldest = new_actors_.front();
     new_actors_.pop_front();
     return *oldest;
+  }
+  /// The number of calls of `pop_oldest` that take about half of the work, but at most `count_max`. That is half of the
+  /// turns, but only half of the oldest level of new actors, because that level holds nearly all the work of a tree.
+  [[nodiscard]] std::size_t half(std::size_t count_max) const noexcept {
+    std::size_t level = 0;
+    while (level < std::min(new_actors_.size(), 2 * count_max) &&
+           new_actors_[level]->spawn_depth == new_actors_.front()->spawn_depth) {
+      ++level;
+    }
+    std::size_t count = 0;
+    for (std::size_t new_left = (level + 1) / 2; count < std::min((size() + 1) / 2, count_max); ++count) {
+      if (places_[count] == nullptr && new_left-- == 0) break;
+    }
+    return count;
   }
 
  private:

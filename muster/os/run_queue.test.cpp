@@ -29,6 +29,7 @@ class numbered_queue {
   }
   std::size_t pop() { return static_cast<turn&>(queue_.pop()).number; }
   std::size_t pop_oldest() { return static_cast<turn&>(queue_.pop_oldest()).number; }
+  [[nodiscard]] std::size_t half() const { return queue_.half(/*count_max=*/100); }
   [[nodiscard]] std::size_t size() const { return queue_.size(); }
 
  private:
@@ -130,6 +131,24 @@ TEST(a_run_queue, goes_on_with_its_own_branch_after_it_has_adopted_others) {
   EXPECT_EQ(own.pop(), 1'000U);
   EXPECT_EQ(own.pop(), 2 * run_queue::in_order_max - 1);
   EXPECT_EQ(own.pop_oldest(), 0U);
+}
+
+TEST(a_run_queue, offers_a_thief_half_of_its_turns_up_to_a_limit) {
+  for (const origin from : {woken, spawned, descendant}) {
+    numbered_queue queue;
+    for (std::size_t size = 1; size < 300; ++size) {
+      queue.push(from, size);
+      ASSERT_EQ(queue.half(), std::min<std::size_t>((size + 1) / 2, 100));
+    }
+  }
+}
+
+TEST(a_run_queue, does_not_lose_nearly_a_whole_tree_to_a_thief) {
+  numbered_queue queue;
+  for (std::uint8_t depth = 1; depth <= 6; ++depth) {
+    for (int sibling = 0; sibling < 9; ++sibling) queue.push(static_cast<origin>(depth), depth);
+  }
+  EXPECT_EQ(queue.half(), 5U);
 }
 
 TEST(a_run_queue, gives_a_thief_the_oldest_actor_of_a_tree) {

@@ -341,7 +341,7 @@ void turn_threads::balance(thread_state& self) {
   const bool lacks_searcher = schedule_.lacks_workers();
   lock.unlock();
   if (target) {
-    const std::vector<runnable*> turns = own.take(SIZE_MAX);
+    const std::vector<runnable*> turns = own.take(worker::portion::all);
     workers_[*target].try_give(turns) ? ensure_search() : adopt(self, turns);
   } else if (lacks_searcher) {
     // Steal only from a worker that is stuck, as during a consolidation.
@@ -488,7 +488,7 @@ void turn_threads::relieve(worker& stalled) {
   // actor of a tree, and leave the others to thieves or to the next check.
   std::vector<runnable*> kept;
   std::size_t tree_count = 0;
-  for (runnable* const turn : stalled.take(SIZE_MAX)) {
+  for (runnable* const turn : stalled.take(worker::portion::all)) {
     run_queue::is_in_tree(*turn) && tree_count++ != 0 ? kept.push_back(turn) : schedule_.push(*turn);
   }
   const bool has_owner = stalled.try_give(kept);

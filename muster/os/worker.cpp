@@ -1,6 +1,5 @@
 #include "muster/os/worker.hpp"
 
-#include <algorithm>
 #include <chrono>
 
 #include "muster/os/clock.hpp"
@@ -23,11 +22,10 @@ void worker::set_owner(const void* thread) noexcept {
   owner_.store(thread, std::memory_order_relaxed);
 }
 
-std::vector<runnable*> worker::take(std::size_t count_max) {
-  std::vector<runnable*> taken;
-  taken.reserve(std::min(count_max, size()));
+std::vector<runnable*> worker::take(portion wanted) {
   const std::lock_guard lock{lock_};
-  while (taken.size() < count_max && queue_.size() != 0) taken.push_back(&queue_.pop_oldest());
+  std::vector<runnable*> taken(wanted == portion::all ? queue_.size() : queue_.half(stolen_max));
+  for (runnable*& turn : taken) turn = &queue_.pop_oldest();
   size_.store(queue_.size(), std::memory_order_relaxed);
   return taken;
 }
@@ -74,7 +72,7 @@ steal_result steal(std::span<worker> workers, const worker& thief, instant conso
     const bool is_stuck = victim.step_count() == steps;
     result.saw_progress = result.saw_progress || !is_stuck;
     if (is_stuck ? waiting == 0 : waiting < 2 || consolidates) continue;
-    result.turns = victim.take(std::min((victim.size() + 1) / 2, stolen_max));
+    result.turns = victim.take(worker::portion::half);
     if (!result.turns.empty()) break;
   }
   return result;

@@ -42,8 +42,9 @@ class alignas(2 * actor_kernel::cache_line_bytes) worker {
 
   /// Gives the worker to `thread`. Null makes it idle. A thread that loses the worker adds no more turns.
   void set_owner(const void* thread) noexcept;
-  /// Removes up to `count_max` of the oldest turns.
-  [[nodiscard]] std::vector<runnable*> take(std::size_t count_max);
+  enum class portion : std::uint8_t { half, all };
+  /// Removes turns, oldest first.
+  [[nodiscard]] std::vector<runnable*> take(portion wanted);
   /// Adds turns of another worker. Returns false if this one has no owner.
   [[nodiscard]] bool try_give(const std::vector<runnable*>& turns) noexcept;
   /// Takes the lock, so that this call is ordered with each `try_push`.
