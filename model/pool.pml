@@ -11,7 +11,7 @@
 #define pool_wakes_for_stream 7      /* a stream wakes no thread only if one pauses */
 #define KEEPS(rule) (DROP != rule)
 
-#define THREADS (WORKERS + 1 + BLOCKED)
+#define THREADS (WORKERS + 1 + SPARE_THREADS)
 #define nobody 255
 #define none 0
 #define requested 1
@@ -183,8 +183,8 @@ end_blocked:
   od;
   if
   :: atomic { global_turns > 0 && LOCKED -> global_turns--; publish_schedule(); goto turn } /* take_global */
-  :: steal(); push_all() /* balance */
-  :: atomic { queue[own] > 0 -> count = queue[own]; queue[own] = 0; other = (own + 1) % WORKERS };
+  :: BALANCES -> steal(); push_all() /* balance */
+  :: atomic { BALANCES && queue[own] > 0 -> count = queue[own]; queue[own] = 0; other = (own + 1) % WORKERS };
      if
      :: atomic { owner[other] != nobody -> queue[other] = queue[other] + count; count = 0; other = 0 };
         if :: KEEPS(pool_searches_after_giving) -> ensure_search() :: else fi
