@@ -91,7 +91,8 @@ int main(int argc, char** argv) {
   remaining = std::stol(argv[3]);
   muster::testing::test_system actors;
   operations.at(argv[1])(actors.system, remaining);
-  const muster::actor_kernel::block_cache blocks;  // as on a pool's thread
+  // This program is also built with 0.8.0, where only a thread that has this object caches blocks.
+  [[maybe_unused]] const muster::actor_kernel::block_cache blocks;
   actors.run();
   return 1;
 }

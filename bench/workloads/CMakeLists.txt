@@ -14,12 +14,15 @@ target_link_libraries(bench-workloads PRIVATE muster_warnings muster_workloads)
 add_executable(bench-workloads-locks EXCLUDE_FROM_ALL locks.main.cpp lock_counter.cpp)
 target_link_libraries(bench-workloads-locks PRIVATE muster_warnings muster_workloads ${CMAKE_DL_LIBS})
 
-# This program has its own functions in place of ThreadSanitizer's library. Only clang calls no others.
+# This program has its own functions in place of ThreadSanitizer's library, which cover what clang calls. Its source is
+# a library of its own, so that the other builds compile and lint it too.
+add_library(muster_write_counter OBJECT EXCLUDE_FROM_ALL writes.main.cpp)
+target_compile_options(muster_write_counter PRIVATE -fno-sanitize=thread)
+target_link_libraries(muster_write_counter PRIVATE muster_warnings muster_workload_program)
 if(MUSTER_SANITIZE STREQUAL "thread" AND CMAKE_CXX_COMPILER_ID MATCHES "Clang")
-  add_executable(bench-workloads-writes EXCLUDE_FROM_ALL writes.main.cpp)
-  target_compile_options(bench-workloads-writes PRIVATE -fno-sanitize=thread)
+  add_executable(bench-workloads-writes EXCLUDE_FROM_ALL)
   target_link_options(bench-workloads-writes PRIVATE -fno-sanitize=thread)
-  target_link_libraries(bench-workloads-writes PRIVATE muster_warnings muster_workloads)
+  target_link_libraries(bench-workloads-writes PRIVATE muster_write_counter muster_workloads)
 endif()
 
 # These are tests of the thread pool, so they are named like its other tests, which the stage tsan-actors runs.

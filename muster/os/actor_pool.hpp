@@ -19,7 +19,7 @@ class socket_poller;
 /// messages. *System actors* are those that `spawn_system` starts; all others are *user actors*.
 ///
 /// User actors run on a fixed number of *workers*, which have a run queue each and steal from one another. The order of
-/// turns is described in docs/reference/actor-api.md#scheduling.
+/// turns is described in docs/reference/actor-api.md, under "Scheduling".
 ///
 /// One thread always stays free for timers and for the system actors that never block (`spawn_options::is_brief`), so
 /// user actors cannot delay them. If a user actor blocks, other user actors may wait up to 20 ms, until the pool adds a
