@@ -4,6 +4,7 @@ import os
 import re
 import shutil
 import tempfile
+import statistics
 import unittest
 from pathlib import Path
 
@@ -62,11 +63,15 @@ class TerminalsTest(unittest.TestCase):
 class FiguresTest(unittest.TestCase):
     def test_the_readmes_ratios_are_those_of_the_page_on_performance(self):
         page = (SOURCES / "docs/internals/performance.md").read_text("utf-8")
-        rows = ("round trips per second", "latency of a message whose sender stays busy, p50",
-                r"locate a well-known object \| 1/s", r"change, no slave, 1 in flight \| 1/s",
+        workloads = re.findall(r"(?m)^\| `(\w+)` \|[^|]+\|[^|]+\| ([\d.]+) \| ([\d.]+) \|[^|]+\|[^|]+\|$", page)
+        self.assertEqual(len(workloads), 10)
+        to_better_peer = [float(caf) if name == "bank" else min(float(caf), float(sobjectizer))
+                          for name, caf, sobjectizer in workloads]
+        rows = (r"locate a well-known object \| 1/s", r"change, no slave, 1 in flight \| 1/s",
                 r"change, no slave, 16 in flight \| 1/s", r"idle registry: resident memory \| MiB",
                 "reads through the agent, per second")
-        ratios = [re.search(rf"\| {row} \|[^|]+\|[^|]+\| ([\d.]+) \|", page)[1] for row in rows]
+        ratios = [statistics.geometric_mean(to_better_peer), min(to_better_peer),
+                  *(re.search(rf"\| {row} \|[^|]+\|[^|]+\| ([\d.]+) \|", page)[1] for row in rows)]
         noise = int(re.search(r"differences below (\d+)% as noise", page)[1]) / 100
         claims = ["about the same" if abs(ratio - 1) < noise else f"{ratio:.1f} times" for ratio in map(float, ratios)]
         self.assertEqual(re.findall(r"\| ([\d.]+ times|about the same)", README), claims)
