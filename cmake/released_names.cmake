@@ -38,6 +38,7 @@ set(moves
     "grid/store/|grid/replication/store/"
     "grid/http/dns_server|grid/front_end/dns/server/dns_server"
     "grid/(settings|metrics|http)/|grid/daemon/\\1/"
+    "grid/daemon/http/host_lookups|os/name_resolver"
     "grid/node_protocol/|grid/node/protocol/"
     "grid/processes/|grid/node/processes/"
     "grid/observation/|grid/deployment/observation/"

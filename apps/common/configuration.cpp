@@ -72,13 +72,15 @@ result<configuration> load_configuration(property_arguments arguments) {
 }
 
 /// Whether a master without IceGrid.InstanceName uses the instance name `Foo` when Ice.Default.Locator is
-/// `Foo/Locator`. IceGrid's master never does. Muster's master does in three cases, where clients may rely on `Foo`:
+/// `Foo/Locator`. IceGrid's master never does. Muster's master does in four cases, where clients may rely on `Foo`:
+/// - Despite its name, the replica starts as a slave, because of Muster.Registry.FirstRole.
 /// - The database is about to be copied from another replica, perhaps because it is damaged.
 /// - The database records an instance name other than the default, as a promoted slave's does.
 /// - The database has data but records no instance name, because an earlier version of Muster wrote it.
 result<bool> takes_instance_name_from_locator(const config::property_map& properties,
                                               const config::start_options& start) {
-  if (start.initialise_from_replica) return true;
+  if (start.initialise_from_replica || config::value_of(properties, "Muster.Registry.FirstRole") == "slave")
+    return true;
   const std::filesystem::path path = config::value_of(properties, "IceGrid.Registry.LMDB.Path");
   // Resolve a relative path against / if the daemon will change to that directory before it opens the database.
   const auto database = os::measure_database(start.changes_directory ? "/" / path : path);

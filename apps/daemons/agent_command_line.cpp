@@ -33,9 +33,9 @@ void add_agent_options(verb_parser& verb, agent_options& to) {
       "Also run a replica. With --join, a replica that has no data waits for a master or for `muster bootstrap`. "
       "Without --join, it bootstraps its own grid. After a restart, the replica resumes its last role.");
   verb.add_value("--join", "HOST,...", to.join,
-                 "The --bind addresses of all server agents, or a DNS name for them. Append `:PORT` if the port is "
-                 "not 4061. One running server agent is enough to join: this agent learns the other addresses from "
-                 "it, and remembers them.")
+                 "The --bind or --advertise addresses of all server agents, or a DNS name for them. Append `:PORT` if "
+                 "the port is not 4061. One running server agent is enough to join: this agent learns the other "
+                 "addresses from it, and remembers them.")
       ->delimiter(',');
   verb.add_value("--etcd", "URL,...", to.etcd,
                  "With --server: enable automatic failover, with etcd as the arbiter that decides which replica is the "
@@ -44,8 +44,11 @@ void add_agent_options(verb_parser& verb, agent_options& to) {
   verb.add_value("--name", "NAME", to.name,
                  "This machine's node name and replica name. Default: the name in its certificate, or its host name.");
   verb.add_value("--bind", "ADDRESS", to.bind,
-                 "The address at which other machines reach this one. Default: the local address that routes to the "
-                 "--join hosts, or 127.0.0.1.");
+                 "This machine's own address, on which it listens for other machines. Default: the local address that "
+                 "routes to the --join hosts, or 127.0.0.1.");
+  verb.add_value("--advertise", "ADDRESS", to.advertise,
+                 "The address at which other machines reach this one, if it is behind NAT or in a container with "
+                 "published ports. The ports must be the same inside and outside. Default: the --bind address.");
   verb.add_value("--client", "ADDRESS", to.client,
                  "The address on which the HTTP and DNS servers listen. Default: 127.0.0.1.");
   verb.add_value("--data", "DIR", to.data,
@@ -78,6 +81,8 @@ result<void> check_combination(const agent_command_line& line) {
   if (given.is_dev && !(given.join.empty() && given.etcd.empty() && given.data.empty() && given.tls.empty())) {
     return refuse("--dev runs alone and keeps nothing, so it takes no --join, --etcd, --data or --tls; use --server");
   }
+  if (given.is_dev && !given.advertise.empty())
+    return refuse("--dev listens only on loopback, so it takes no --advertise");
   if (!given.is_dev && !given.is_server && given.join.empty()) {
     return refuse("give --dev to try Muster, --server to create a grid, or --join with the address of a server agent");
   }

@@ -23,6 +23,7 @@ struct agent_options {
   bool prints_config{false};
   std::string name{};
   std::string bind{};
+  std::string advertise{};
   std::string client{};
   std::vector<std::string> join{};  ///< the server agents to join, each as `HOST` or `HOST:PORT`
   std::string data{};

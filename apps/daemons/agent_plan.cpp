@@ -7,6 +7,7 @@
 
 #include <fmt/ranges.h>
 
+#include "apps/daemons/host_names.hpp"
 #include "muster/base/ascii.hpp"
 #include "muster/config/endpoint_text.hpp"
 #include "muster/config/ip_network.hpp"
@@ -16,6 +17,7 @@
 #include "muster/grid/daemon/settings/host_port.hpp"
 #include "muster/grid/daemon/settings/stock_properties.hpp"
 #include "muster/grid/ice/locate/founding_servant.hpp"
+#include "muster/grid/node/processes/state_file.hpp"
 #include "muster/os/host_addresses.hpp"
 #include "muster/os/name_resolver.hpp"
 
@@ -85,6 +87,7 @@ result<std::string> default_bind_of(const std::vector<agent_plan::server_address
   using kind = bind_candidate::kind;
   if (servers.empty()) return "127.0.0.1";
   const auto network = os::read_local_network();
+  for (const auto& server : servers) os::prefetch_host(server.host);
   std::optional<bind_candidate> best;
   std::string unreached;  // the first host that lacks an address or a route
   for (std::size_t index = 0; index < servers.size() && !(best && best->found_as == kind::listed); ++index) {
@@ -112,6 +115,33 @@ result<std::string> default_bind_of(const std::vector<agent_plan::server_address
               unreached);
 }
 
+/// Returns the address that the agent had in its last run, if this machine still has it.
+std::optional<std::string> last_own_address(const std::filesystem::path& data) {
+  const auto stored = os::state_file{data / "node/muster/address", envelope::bare_form::text}.read();
+  const auto address =
+      stored ? config::parse_ip_address(std::string{stored->content.begin(), stored->content.end()}) : std::nullopt;
+  if (!address || !os::read_local_network().external.contains(*address)) return std::nullopt;
+  return to_text(*address);
+}
+
+result<void> plan_advertised_address(agent_plan& plan) {
+  auto& text = plan.options.advertise;
+  if (text.empty()) return {};
+  const auto address = config::parse_ip_address(text);
+  if (!address || is_wildcard(*address)) {
+    return fail(errc::invalid_argument,
+                "--advertise {}: expected the IP address at which others reach this machine, without a port", text);
+  }
+  text = to_text(*address);
+  if (plan.options.is_server && is_on_loopback(plan.options.bind) && !address->is_loopback()) {
+    return fail(
+        errc::invalid_argument,
+        "--advertise {}: this server agent listens only on loopback; give this machine's own address with --bind",
+        text);
+  }
+  return {};
+}
+
 result<void> check_reach(const agent_plan& plan) {
   if (!plan.is_beyond_loopback) return {};
   if (plan.options.is_dev) {
@@ -131,7 +161,10 @@ result<void> plan_addresses(agent_plan& plan) {
     if (!server) return fail(server.error());
     plan.servers.push_back(*server);
   }
-  const auto bind = options.bind.empty() ? default_bind_of(plan.servers) : options.bind;
+  auto bind = options.bind.empty() ? default_bind_of(plan.servers) : options.bind;
+  if (!bind && bind.error().code == errc::unavailable) {
+    if (const auto last = last_own_address(options.data)) bind = *last;
+  }
   if (!bind) return fail(bind.error());
   const auto own = config::parse_ip_address(*bind);
   if (!own || is_wildcard(*own)) {
@@ -144,6 +177,7 @@ result<void> plan_addresses(agent_plan& plan) {
   }
   options.bind = to_text(*own);
   options.client = to_text(*client);
+  if (auto advertised = plan_advertised_address(plan); !advertised) return advertised;
   const agent_plan::server_address self{options.bind, ice_client_port};
   if (options.is_server && std::ranges::count(plan.servers, self) == 0) plan.servers.push_back(self);
   plan.is_beyond_loopback = !is_on_loopback(options.bind) || !is_on_loopback(options.client) ||
@@ -243,6 +277,9 @@ void add_server_properties(const agent_plan& plan, const config::property_map& g
       {"Muster.Registry.FirstTokenFile", options.data + "/admin-token"},
       {"Muster.Registry.Services.Exclusive", "1"},
   });
+  for (const auto* adapter : {"Client", "Server", "Internal"}) {
+    if (!options.advertise.empty()) out[fmt::format("IceGrid.Registry.{}.PublishedHost", adapter)] = options.advertise;
+  }
   if (plan.trusts_network()) out["Muster.Registry.Deployments"] = "0";
   if (const auto datacenter = config::value_of(given, "Muster.Agent.Services.Datacenter"); !datacenter.empty()) {
     out["Muster.Registry.Services.Datacenter"] = datacenter;
@@ -290,13 +327,14 @@ result<agent_plan> plan_agent(const config::agent_command_line& line) {
   options.is_server |= options.is_dev;
   options.runs_programs |= options.is_dev;
   plan.starts_as_master = options.etcd.empty() && (options.join.empty() || line.start.force || line.start.read_only);
-  if (auto planned = plan_addresses(plan).and_then([&] { return plan_identity(plan); }); !planned) {
-    return fail(planned.error());
-  }
   if (options.data.empty() && !options.is_dev) {
     const auto folder = default_data_folder();
     if (!folder) return fail(folder.error());
     options.data = *folder;
+  }
+  if (!options.is_dev) restore_host_names(std::filesystem::path{options.data} / "node/muster");
+  if (auto planned = plan_addresses(plan).and_then([&] { return plan_identity(plan); }); !planned) {
+    return fail(planned.error());
   }
   // Make the paths absolute, because a daemon changes its working directory.
   for (auto* path : {&options.data, &options.tls, &options.services}) {
@@ -352,7 +390,7 @@ config::property_map properties_of(const agent_plan& plan, const config::propert
       {"Muster.Node.StartsWithoutReplica", "1"},
       {"Muster.Node.Locator.Endpoint",
        catalog::authority_of(is_on_loopback(options.client) ? options.client : "127.0.0.1", local_locator_port)},
-      {"Muster.Agent.Address", options.bind},
+      {"Muster.Agent.Address", options.advertise.empty() ? options.bind : options.advertise},
       {"Muster.Agent.Http.Endpoint", catalog::authority_of(options.client, agent_http_port)},
       {"Muster.Agent.Http.Anonymous", options.is_insecure && !options.requires_token ? "register" : "none"},
       {"Muster.Agent.Dns.Endpoint", catalog::authority_of(options.client, agent_dns_port)},

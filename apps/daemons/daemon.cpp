@@ -15,6 +15,7 @@
 #include "muster/grid/daemon/settings/value_reader.hpp"
 #include "muster/grid/front_end/api/texts.hpp"
 #include "muster/os/clock.hpp"
+#include "muster/os/name_resolver.hpp"
 #include "muster/os/signals.hpp"
 
 namespace muster::apps {
@@ -225,6 +226,7 @@ int run_daemon(const daemon_description& description) {
   auto inherited = program.is_successor() ? os::passed_sockets::find() : os::passed_sockets{};
   std::optional<os::daemon_link> link;
   if (const auto& background = description.background; background.is_enabled) {
+    os::await_lookups();
     auto forked = os::daemonise({.program = std::string{description.program},
                                  .pid_file = background.pid_file,
                                  .keeps_file_descriptors = background.keeps_file_descriptors,

@@ -85,6 +85,9 @@ result<void> check_own_hosts(const std::vector<configured_host>& hosts, const co
     return fail(errc::invalid_argument, "{}: '{}' is not a valid host name", own.setting, own.host);
   }
   for (const auto& own : hosts) {
+    if (own.needs != host_need::nothing) os::prefetch_host(own.host);
+  }
+  for (const auto& own : hosts) {
     if (auto usable = check_own_host(own, properties); !usable) return usable;
   }
   return {};
@@ -117,8 +120,7 @@ loopback_name_check::loopback_name_check(const std::vector<configured_host>& hos
   std::set<std::string> seen;
   for (const auto& one : hosts) {
     if (!os::is_network_name(one.host) || !seen.insert(one.host).second) continue;
-    if (!resolver_) resolver_.emplace();
-    resolver_->look_up(one.host, [one, shared_log = log_](const result<std::vector<std::string>>& addresses) {
+    resolver_.look_up(one.host, [one, shared_log = log_](const result<std::vector<std::string>>& addresses) {
       const auto warning = addresses ? os::loopback_warning(one.host, *addresses) : std::nullopt;
       shared_log->with([&](event_log* target) {
         if (!warning || target == nullptr) return;

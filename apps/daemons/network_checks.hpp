@@ -3,7 +3,6 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -63,7 +62,7 @@ class loopback_name_check {
   using guarded_log = actor_kernel::guarded<event_log*>;
 
   const std::shared_ptr<guarded_log> log_{std::make_shared<guarded_log>()};  // a lookup may outlive this object
-  std::optional<os::name_resolver> resolver_;
+  os::name_resolver resolver_;
 };
 
 }  // namespace muster::apps

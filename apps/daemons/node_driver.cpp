@@ -1,6 +1,7 @@
 #include "apps/daemons/node_driver.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <cstdio>
 #include <tuple>
 #include <utility>
@@ -12,6 +13,7 @@
 #include "muster/ice/base/certificate_name.hpp"
 #include "muster/ice/base/proxies.hpp"
 #include "muster/os/entropy.hpp"
+#include "muster/os/name_resolver.hpp"
 
 namespace muster::apps {
 namespace {
@@ -28,6 +30,21 @@ std::vector<std::string> locator_addresses_of(const config::node_settings& setti
     out.push_back(fmt::format("{}:{}", endpoint.host.value_or(""), endpoint.port));
   }
   return out;
+}
+
+/// Returns a function that warns once if a replica sees this agent at an address that the machine does not have.
+/// Returns an empty function for a plain node, and for an agent that already advertises such an address.
+std::function<void(const std::string&)> nat_check_of(const config::node_settings& settings, event_log& log) {
+  if (!settings.agent || !os::may_be_own_address(settings.agent->address)) return {};
+  return [&log, own = settings.agent->address,
+          has_warned = std::make_shared<std::atomic<bool>>()](const std::string& seen) {
+    if (os::may_be_own_address(seen) || has_warned->exchange(true)) return;
+    log.write(event{severity::warning, "behind_nat"}.with(
+        "message",
+        fmt::format("a replica sees this agent at {}, so it is behind NAT; if other machines cannot reach it "
+                    "at {}, give it the address at which they can with --advertise",
+                    seen, own)));
+  };
 }
 
 }  // namespace
@@ -86,7 +103,7 @@ result<void> node_driver::recall() {
     view_ = std::make_shared<const grid_node::grid_view>(
         grid_node::grid_view{.database = found_.grid->database, .known_replicas = found_.grid->replicas.size()});
   }
-  return found_.leaves_grid ? files.forget_grid() : result<void>{};
+  return {};
 }
 
 bool node_driver::has_stored_locators() const {
@@ -123,6 +140,7 @@ grid_node::options node_driver::core_options(const Ice::CommunicatorPtr& communi
           .is_agent = agent_.has_value(),
           .runs_programs = settings_.runs_programs,
           .grid = found_.grid,
+          .former_grid = found_.former_grid,
           .locator_addresses = locator_addresses_of(settings_),
           .starts_without_replica = settings_.starts_without_replica && settings_.runs_programs,
           .stored_plans = found_.plans,
@@ -142,7 +160,7 @@ void node_driver::start(const Ice::CommunicatorPtr& communicator,
   links_.emplace(
       communicator, ice::replica_connector::options{settings_.instance_name, requires_tls},
       ice::replica_connector::handlers{input_callback(&node::handle_connected), input_callback(&node::handle_message),
-                                       input_callback(&node::handle_closed)});
+                                       input_callback(&node::handle_closed), nat_check_of(settings_, log_)});
   search_.emplace(communicator->getDefaultLocator(), settings_.instance_name, log_,
                   input_callback(&node::handle_replica_found));
   if (local_locator_ != nullptr) search_->ask_all_locators();

@@ -8,6 +8,7 @@
 
 #include "apps/common/application_file.hpp"
 #include "apps/daemons/daemon_certificate.hpp"
+#include "apps/daemons/host_names.hpp"
 #include "apps/daemons/port_check.hpp"
 #include "muster/grid/agent/definition_folder.hpp"
 #include "muster/grid/daemon/encrypted_key.hpp"
@@ -15,6 +16,7 @@
 #include "muster/grid/daemon/user_account_file.hpp"
 #include "muster/grid/ice/admin/process_facet.hpp"
 #include "muster/grid/ice/locate/communicator.hpp"
+#include "muster/grid/ice/peers/peer_connector.hpp"
 #include "muster/grid/ice/plugins/plugin_libraries.hpp"
 #include "muster/grid/node/processes/state_file.hpp"
 #include "muster/grid/registry/probes/disk_probe.hpp"
@@ -57,6 +59,20 @@ result<void> check_stored_data(const config::node_settings& settings) {
     }
   }
   return {};
+}
+
+/// Lets the node reach the replica in its own process at the address where that listens, instead of its
+/// `PublishedHost`.
+void add_shortcuts_to_own_replica(const Ice::CommunicatorPtr& communicator, const config::property_map& properties) {
+  for (const std::string adapter : {"IceGrid.Registry.Client", "IceGrid.Registry.Internal"}) {
+    const auto published = config::value_of(properties, adapter + ".PublishedHost");
+    for (const auto& one :
+         config::resolved_endpoints(properties, config::value_of(properties, adapter + ".Endpoints"))) {
+      const auto host = config::parse_ip_address(one.host.value_or(""));
+      if (published.empty() || !host || host->is_loopback() || one.port.empty()) continue;
+      ice::peer_connector::of(communicator)->add_shortcut(published, {.host = *one.host, .port = std::stoi(one.port)});
+    }
+  }
 }
 
 }  // namespace
@@ -126,6 +142,7 @@ result<void> node_process::open(std::function<void()> on_ready) {
   on_ready_ = std::move(on_ready);
   if (auto opened = open_communicator(); !opened) return opened;
   if (auto opened = driver_.open(); !opened) return opened;
+  store_host_names(std::filesystem::path{settings_.data_directory} / "muster");
   auto inherited = std::move(inherited_);
   return open_registry().and_then([&] { return open_local_locator(inherited); }).and_then([&] {
     return open_agent(std::move(inherited));
@@ -273,6 +290,7 @@ void node_process::start() {
 }
 
 void node_process::start_driver(const std::shared_ptr<Ice::LocatorPrx>& collocated_locator) {
+  if (registry_) add_shortcuts_to_own_replica(communicator_, properties_);
   driver_.start(communicator_, collocated_locator, std::move(users_), [this] { return check_certificate(); });
   if (locator_) start_local_locator();
   const auto locator = communicator_->getDefaultLocator();

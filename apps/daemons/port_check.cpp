@@ -15,6 +15,7 @@
 #include "muster/grid/daemon/own_program.hpp"
 #include "muster/grid/node/processes/listening_process.hpp"
 #include "muster/os/file.hpp"
+#include "muster/os/name_resolver.hpp"
 
 namespace muster::apps {
 namespace {
@@ -62,10 +63,12 @@ result<void> check_listener(const listener& wanted) {
     return fail(errc::unavailable, "{}: {}:{} cannot be opened ({})", wanted.property, wanted.host, wanted.port,
                 reason);
   };
+  const auto hosts = os::addresses_of(wanted.host);
+  if (!hosts) return refuse(hosts.error().message);
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
-  const int status = ::getaddrinfo(wanted.host.c_str(), std::to_string(wanted.port).c_str(), &hints, &found);
+  const int status = ::getaddrinfo(hosts->front().c_str(), std::to_string(wanted.port).c_str(), &hints, &found);
   if (status != 0) return refuse(::gai_strerror(status));
   const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner{found, ::freeaddrinfo};
   const os::file_descriptor socket{::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0)};

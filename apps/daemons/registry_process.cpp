@@ -7,6 +7,7 @@
 
 #include "apps/common/application_file.hpp"
 #include "apps/daemons/console_pages.hpp"
+#include "apps/daemons/host_names.hpp"
 #include "apps/daemons/replica_database.hpp"
 #include "muster/arbiter/connect.hpp"
 #include "muster/grid/daemon/configured_hosts.hpp"
@@ -61,6 +62,15 @@ os::health to_health(const registry::published_state& state, bool is_open, const
           .trouble = state.trouble,
           .problems = state.problems.size(),
           .waiting = waiting_reason(state, is_open)};
+}
+
+/// Resolves the other replicas' names before they are needed, so that a failover does not have to wait for DNS.
+void prefetch_hosts_of_replicas(const registry::published_state& state) {
+  for (const auto& replica : state.replicas->replicas) {
+    for (const auto* proxy : {&replica.published.internal, &replica.published.client}) {
+      for (const auto& endpoint : ip_endpoints_of(proxy->view())) os::prefetch_host(std::string{endpoint.host});
+    }
+  }
 }
 
 front_end::password_verifier to_password_verifier(const std::shared_ptr<ice::permissions_verifier>& verifier) {
@@ -183,6 +193,7 @@ void replica_storage::mark_outdated(bool is_outdated) { os::mark_outdated(direct
 result<void> replica_core::open(std::function<void()> on_ready, const own_node& node) {
   auto trusted = open_trust(node);
   if (!trusted) return fail(std::move(trusted).error());
+  auto replication = registry::to_replication_options(settings_);
   peers_ = ice::replica_transport::make(setup_.communicator,
                                         {.instance_name = settings_.instance_name,
                                          .replica_name = settings_.replica_name,
@@ -192,7 +203,8 @@ result<void> replica_core::open(std::function<void()> on_ready, const own_node& 
                                          .in_flight_bytes_max = settings_.replication.in_flight_bytes_max,
                                          .requires_certificate_name = settings_.require_replica_certificate_name,
                                          .master_names = settings_.master_names,
-                                         .keeps_role = !settings_.first_role.empty()},
+                                         .keeps_role = replication.keeps_role,
+                                         .can_bootstrap = replication.can_bootstrap && arbiter() == nullptr},
                                         log_);
 
   auto host = ice::registry_host::make(
@@ -205,7 +217,6 @@ result<void> replica_core::open(std::function<void()> on_ready, const own_node& 
   host_->internal_adapter()->add(peers_->servant(), peers_->identity());
   peers_->set_own_proxy(host_->internal_adapter()->createDirectProxy(peers_->identity()));
 
-  auto replication = registry::to_replication_options(settings_);
   if (!settings_.replication.founds_alone || arbiter() == nullptr) replication.locators = peers_->configured_locators();
   auto service = registry::service::make({.instance_name = settings_.instance_name,
                                           .own_endpoints = host_->endpoints(),
@@ -476,8 +487,9 @@ result<void> registry_process::open_storage() {
 result<void> registry_process::open(std::function<void()> on_ready) {
   if (auto applied = setup_.apply(); !applied) return applied;
   if (auto opened = open_storage(); !opened) return opened;
+  if (!node_) store_host_names(storage_->directory.path());  // a node stores them in its own directory
   auto& core = core_.emplace(setup_, *storage_);
-  if (auto opened = core.open(std::move(on_ready), node_); !opened) return opened;
+  if (auto opened = core.open(std::move(on_ready), node_.value_or(own_node{})); !opened) return opened;
   auto& front_ends = front_ends_.emplace(setup_, core);
   auto* bridge = setup_.bridge ? &*setup_.bridge : nullptr;
   auto import = ice::import_keeper::start(storage_->directory.path(), setup_.properties, bridge, core.service(),
@@ -499,13 +511,15 @@ void registry_process::start() {
   auto& service = core_->service();
   stall_.emplace(service, core_->arbiter(), setup_.settings.replication.takeover_timeout / 5);
   front_ends_->start();
-  condition_.emplace(
-      probes::condition_watch::subjects{
-          {storage_->directory.path()},
-          [this] { return to_warning(setup_.certificate.status()); },
-          [this] { return map_warning(); },
-          [this] { setup_.metrics.last_backup_seconds.set(os::time_of_last_backup(storage_->directory.path())); }},
-      std::bind_front(&registry::service::set_condition, &service));
+  condition_.emplace(probes::condition_watch::subjects{{storage_->directory.path()},
+                                                       [this] { return to_warning(setup_.certificate.status()); },
+                                                       [this] { return map_warning(); },
+                                                       [this] {
+                                                         setup_.metrics.last_backup_seconds.set(
+                                                             os::time_of_last_backup(storage_->directory.path()));
+                                                         prefetch_hosts_of_replicas(*core_->service().current());
+                                                       }},
+                     std::bind_front(&registry::service::set_condition, &service));
   waits_.emplace([this] { return health().waiting; }, setup_.log);
   address_.emplace(core_->host().endpoints().published.internal,
                    probes::address_watch::ports{std::bind_front(&replica_core::publish_current_addresses, &*core_),

@@ -233,7 +233,7 @@ class registry_process final : public daemon_process {
   [[nodiscard]] std::string map_warning() const;
   [[nodiscard]] os::health health() const;
 
-  own_node node_;
+  std::optional<own_node> node_;
   replica_setup setup_;
   std::optional<replica_storage> storage_;
   std::optional<replica_core> core_;

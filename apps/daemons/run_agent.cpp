@@ -102,6 +102,7 @@ void warn_of_unused_agent_options(const config::agent_command_line& line, const 
   };
   check(!options.name.empty(), "--name", "IceGrid.Node.Name");
   check(!options.join.empty(), "--join", "Ice.Default.Locator");
+  check(!options.advertise.empty(), "--advertise", "Muster.Agent.Address");
   check(!options.zone.empty(), "--zone", "Muster.Agent.Meta.zone");
   check(!options.services.empty(), "--services", "Muster.Agent.Services.Directory");
   check(options.requires_token, "--require-token", "Muster.Agent.Http.RequireToken");

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "apps/common/unused_options.hpp"
+#include "apps/daemons/host_names.hpp"
 #include "apps/daemons/node_command_line.hpp"
 #include "apps/daemons/node_process.hpp"
 #include "apps/subcommands.hpp"
@@ -23,8 +24,9 @@ int run_node(std::string_view program, const std::vector<std::string>& arguments
   drop_recovery_after_reload(line->start);
 
   if (!line->deploy) warn_of_unused_among(line->properties, {"IceGridAdmin."}, "without --deploy");
-  const auto loaded = load_daemon_configuration(line->properties, config::daemon_kind::node, line->start);
+  auto loaded = load_daemon_configuration(line->properties, config::daemon_kind::node, line->start);
   if (!loaded) return fail_start(program, loaded.error());
+  use_last_addresses(loaded->properties, /*is_node=*/true);
   const auto parsed = config::read_node_settings(loaded->properties, line->start);
   if (!parsed) return fail_start(program, {parsed.error().code, loaded->explain(parsed.error().message)});
   // Make the path absolute, because a daemon changes its working directory.

@@ -10,7 +10,7 @@ namespace muster::cluster {
 void join_guard::begin_joining(duration retry_interval, instant now) {
   state_.with([&](state& known) {
     known = {.own = known.own,
-             .first_handshakes_end = now + first_handshakes_time,
+             .first_handshakes_end = uses_tls_ ? now + first_handshakes_time : now,
              .lifetime = std::max(rejection_lifetime, 2 * retry_interval)};
   });
 }
@@ -49,13 +49,26 @@ void join_guard::handle_accepted() {
   state_.with([](state& known) { known.has_been_accepted = true; });
 }
 
+void join_guard::handle_lookup_begun(const std::string& host, instant now) {
+  state_.with([&](state& known) { known.lookups.try_emplace(host, now); });
+}
+
+void join_guard::handle_lookup_ended(const std::string& host, instant now) {
+  state_.with([&](state& known) {
+    // After a slow lookup, the node's first call to that seed is only now on its way, so give the seed time to answer.
+    const auto ended = known.lookups.extract(host);
+    if (ended && now - ended.mapped() >= first_handshakes_time)
+      known.first_handshakes_end = now + first_handshakes_time;
+  });
+}
+
 certificate_status join_guard::own_certificate() const {
   return state_.with([](const state& known) { return known.own; });
 }
 
 bool join_guard::may_form_cluster(instant now) const {
   return state_.with([&](const state& known) {
-    return now >= known.first_handshakes_end && known.is_own_usable() &&
+    return now >= known.first_handshakes_end && known.is_own_usable() && known.lookups.empty() &&
            std::ranges::all_of(known.rejections, [&](const auto& entry) { return entry.second.expires_at <= now; });
   });
 }
@@ -65,6 +78,10 @@ std::string join_guard::obstacle(instant now) const {
     if (known.is_joining && !known.is_own_usable()) return "this node's certificate is unusable: " + known.own.message;
     for (const auto& [address, entry] : known.rejections) {
       if (entry.expires_at > now) return fmt::format("a node is running at '{}', but {}", address, entry.reason);
+    }
+    for (const auto& [host, began_at] : known.lookups) {
+      if (now - began_at < first_handshakes_time) continue;
+      return fmt::format("the lookup of the seed '{}' is pending, for up to 30 s; check the name servers", host);
     }
     return {};
   });

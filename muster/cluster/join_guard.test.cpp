@@ -20,6 +20,25 @@ TEST_F(a_join_guard, waits_for_the_first_handshakes_without_reporting_an_obstacl
   EXPECT_TRUE(guard_.may_form_cluster(now_));
 }
 
+TEST_F(a_join_guard, forms_no_second_cluster_while_a_seed_is_being_resolved) {
+  guard_.handle_lookup_begun("seed.example", now_);
+  EXPECT_FALSE(guard_.may_form_cluster(now_));
+  EXPECT_EQ(guard_.obstacle(now_), "");
+  now_ += std::chrono::seconds{5};
+  EXPECT_TRUE(guard_.obstacle(now_).starts_with("the lookup of the seed 'seed.example' is pending"));
+  guard_.handle_lookup_ended("seed.example", now_);
+  EXPECT_FALSE(guard_.may_form_cluster(now_)) << "the seed has had no time to answer";
+  EXPECT_TRUE(guard_.may_form_cluster(now_ + join_guard::first_handshakes_time));
+}
+
+TEST(a_join_guard_without_tls, does_not_wait_after_a_quick_lookup) {
+  join_guard guard{/*uses_tls=*/false};
+  guard.begin_joining(std::chrono::milliseconds{500}, instant{});
+  guard.handle_lookup_begun("seed.example", instant{});
+  guard.handle_lookup_ended("seed.example", instant{});
+  EXPECT_TRUE(guard.may_form_cluster(instant{}));
+}
+
 TEST_F(a_join_guard, does_not_count_a_reset_as_a_rejection) {
   fail_to_dial(errc::io_error);
   EXPECT_TRUE(guard_.may_form_cluster(now_));

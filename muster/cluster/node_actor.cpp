@@ -76,8 +76,8 @@ bool node_actor::call_user_code(context& self, std::string_view activity, Functi
 
 void node_actor::on_start(context& self) {
   exchange_.links().start(self.self());
-  // With TLS, forbid forming a new cluster until `receive` has asked the `join_guard` whether a certificate problem may
-  // be hiding a running cluster from this node.
+  // Forbid forming a new cluster until `receive` has asked the `join_guard` whether a certificate problem or a slow
+  // lookup may be hiding a running cluster from this node.
   if (join_guard_ != nullptr) core_->set_may_form_cluster(false);
   poll_core(self);
 }

@@ -137,7 +137,7 @@ class node_actor final : public actor<node_message>, private registrations {
   const std::shared_ptr<arbiter::port> arbiter_;  // may be null
   tenant_group tenant_group_;                     // the actors that run singletons and entities
   exchange exchange_;
-  join_guard* join_guard_{state_->join_guard.get()};  // null without TLS, and once the node has joined
+  join_guard* join_guard_{state_->join_guard.get()};  // null once the node has joined
   std::string logged_join_obstacle_;
 
   std::vector<std::shared_ptr<registration_observer>> observers_;

@@ -85,7 +85,7 @@ struct node_state {
   std::atomic<bool> is_shutting_down{false};  ///< the actor system has begun its shutdown
   std::atomic<bool> was_asked_to_leave{false};
   std::shared_ptr<cluster::readiness> readiness;    ///< shared with the earlier nodes of this actor system
-  std::shared_ptr<cluster::join_guard> join_guard;  ///< null without TLS
+  std::shared_ptr<cluster::join_guard> join_guard;  ///< null without TLS and without named seeds
   /// The component that serves this member's guests. Null in the `node_state` of a guest or of a `gateway_actor`.
   std::shared_ptr<guests::gateway> gateway;
 

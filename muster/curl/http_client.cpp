@@ -194,9 +194,9 @@ class curl_client final : public http_client {
   /// result.
   result<std::vector<std::string>> resolve(instant deadline) {
     if (!resolver_) {
-      resolver_.emplace().look_up(settings_.server.host, [shared = shared_](result<std::vector<std::string>> found) {
+      resolver_.emplace().resolve(settings_.server.host, [shared = shared_](const os::resolution& found) {
         const std::lock_guard lock{shared->mutex};
-        shared->resolved = std::move(found);
+        shared->resolved = found.usable();
         curl_multi_wakeup(shared->multi.get());
       });
     }

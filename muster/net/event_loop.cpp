@@ -1,6 +1,5 @@
 #include "muster/net/event_loop.hpp"
 
-#include <optional>
 #include <stdexcept>
 #include <thread>
 #include <unordered_map>
@@ -28,7 +27,7 @@ struct event_loop::parts {
   // An unused timer. It makes Asio open its file descriptors now, while `start` can still report a failure.
   timer first_user{context};
   std::unordered_map<int, descriptor> sockets;  // not owned, so they are released instead of closed
-  std::optional<os::name_resolver> resolver;
+  const std::shared_ptr<os::name_resolver> resolver{std::make_shared<os::name_resolver>()};
   std::thread thread;
 };
 
@@ -96,21 +95,13 @@ void event_loop::forget(int socket) {
 }
 
 void event_loop::resolve(const std::string& host, os::name_resolver::callback callback) {
-  const auto answer = [this, run = std::move(callback)](const result<std::vector<std::string>>& addresses) {
-    post([run, addresses] { run(addresses); });
-  };
-  if (os::is_numeric_host(host)) return answer(std::vector{host});
-  try {
-    const std::lock_guard lock{mutex_};
-    if (!parts_) return;
-    if (!parts_->resolver) parts_->resolver.emplace();
-    if (parts_->resolver->look_up(host, answer)) return;
-  } catch (const std::runtime_error&) {
-    // The resolver's thread did not start, so fall through to the error below.
-  }
-  answer(fail(errc::limit_exceeded,
-              "the host name '{}' cannot be resolved: too many lookups are pending, or no thread can be started",
-              host));
+  std::unique_lock lock{mutex_};
+  const auto resolver = parts_ ? parts_->resolver : nullptr;
+  lock.unlock();
+  if (!resolver) return;
+  resolver->resolve(host, [this, run = std::move(callback)](const os::resolution& found) {
+    post([run, addresses = found.usable()] { run(addresses); });
+  });
 }
 
 }  // namespace muster::net

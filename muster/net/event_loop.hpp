@@ -35,8 +35,8 @@ class event_loop {
   void when_ready(int socket, readiness wanted, task callback);
   /// Stops watching the socket. Call this before closing the socket. A callback that is already queued still runs.
   void forget(int socket);
-  /// Finds a host's numeric addresses. Host names are resolved on another thread, which starts at the first lookup. So
-  /// `callback` must keep this object alive.
+  /// Finds a host's numeric addresses with `os::name_resolver::resolve`. That uses another thread, so `callback` must
+  /// keep this object alive.
   void resolve(const std::string& host, os::name_resolver::callback callback);
 
  private:

@@ -2,8 +2,6 @@
 
 #include <arpa/inet.h>
 #include <netdb.h>
-#include <pthread.h>
-#include <signal.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -12,17 +10,187 @@
 #include <cerrno>
 #include <condition_variable>
 #include <cstddef>
-#include <deque>
+#include <future>
+#include <memory>
 #include <mutex>
+#include <optional>
+#include <system_error>
+#include <thread>
 #include <utility>
 
+#include "muster/os/clock.hpp"
 #include "muster/os/file.hpp"
 #include "muster/os/thread_start.hpp"
 
 namespace muster::os {
 namespace {
 
-constexpr std::size_t queued_lookups_max = 1000;
+using outcome = resolution::outcome;
+
+constexpr std::size_t running_lookups_max = 1024;
+constexpr std::size_t known_names_max = 2048;
+/// How long the answer of a slow lookup counts as current. It came too late for its callers, so the next ones get it.
+constexpr std::chrono::seconds late_answer_lifetime{30};
+
+resolution failure_of(const std::string& host, outcome state, std::string_view cause) {
+  return {state, {}, fmt::format("the host name '{}' cannot be resolved: {}", host, cause)};
+}
+
+resolution query(const std::string& host) {
+  addrinfo hints{};
+  hints.ai_family = AF_UNSPEC;
+  hints.ai_socktype = SOCK_STREAM;
+  addrinfo* addresses = nullptr;
+  if (const int status = ::getaddrinfo(host.c_str(), nullptr, &hints, &addresses); status != 0) {
+    const bool is_definite = status == EAI_NONAME || status == EAI_NODATA;
+    return failure_of(host, is_definite ? outcome::no_such_name : outcome::temporary_failure, ::gai_strerror(status));
+  }
+  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner{addresses, &::freeaddrinfo};
+  resolution out{outcome::found};
+  for (const addrinfo* entry = addresses; entry != nullptr; entry = entry->ai_next) {
+    std::array<char, NI_MAXHOST> text{};
+    if (::getnameinfo(entry->ai_addr, entry->ai_addrlen, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST) != 0) {
+      continue;
+    }
+    if (std::ranges::count(out.addresses, text.data()) == 0) out.addresses.emplace_back(text.data());
+  }
+  return out;
+}
+
+struct waiter {
+  const name_resolver* owner{nullptr};
+  bool takes_last_addresses{false};
+  name_resolver::handler on_done{};
+};
+
+struct name_entry {
+  enum class stage : std::uint8_t { idle, running, slow };
+
+  stage lookup{stage::idle};
+  bool is_kept{false};  ///< a caller uses the name's last addresses, so the entry outlives its lookup
+  std::optional<resolution> last{};
+  instant current_until{};  ///< set if `last` is the answer of a slow lookup
+  std::vector<waiter> waiters{};
+
+  /// The answer for a caller that does not wait for the running lookup.
+  [[nodiscard]] resolution interim_answer() const {
+    auto out = *last;
+    if (out.state == outcome::found && now() >= current_until) out.state = outcome::pending;
+    return out;
+  }
+};
+
+/// The lookups and the last addresses of the whole process. No callback runs, or is destroyed, under `mutex`.
+struct name_table {
+  std::mutex mutex;
+  std::condition_variable lookup_ended;
+  std::map<std::string, name_entry> names;
+  std::size_t running_count{0};
+
+  std::mutex save_mutex;  ///< guards `save`, and is locked before `mutex`
+  std::function<void(const host_table&)> save;
+
+  /// Returns false if the lookup cannot start.
+  bool request(const std::string& host, waiter caller) {
+    std::unique_lock lock{mutex};
+    if (names.size() >= known_names_max && !names.contains(host)) {
+      std::erase_if(names, [](const auto& item) { return item.second.lookup == name_entry::stage::idle; });
+    }
+    auto& entry = names[host];
+    entry.is_kept |= caller.takes_last_addresses;
+    if (entry.lookup == name_entry::stage::idle && start_thread(host)) entry.lookup = name_entry::stage::running;
+    if (caller.takes_last_addresses && entry.last && entry.lookup != name_entry::stage::running) {
+      const auto answer = entry.interim_answer();
+      lock.unlock();
+      caller.on_done(answer);
+      return true;
+    }
+    if (entry.lookup == name_entry::stage::idle) return false;
+    entry.waiters.push_back(std::move(caller));
+    return true;
+  }
+
+  bool start_thread(const std::string& host) {
+    if (running_count >= running_lookups_max) return false;
+    try {
+      const scoped_signal_block signal_block;
+      std::thread thread{[this, host] { run_lookup(host); }};
+      set_name(thread, "names");
+      thread.detach();
+    } catch (const std::system_error&) {
+      return false;
+    }
+    ++running_count;
+    return true;
+  }
+
+  void run_lookup(const std::string& host) {
+    // getaddrinfo(3) has no timeout, so it runs on a second thread, or on this one if no other can be started.
+    auto answer = std::async(std::launch::async | std::launch::deferred, query, host);
+    const auto takes_over = [&](duration limit) { return answer.wait_for(limit) == std::future_status::timeout; };
+    if (takes_over(name_resolver::refresh_timeout)) {
+      answer_from_memory(host);
+      if (takes_over(name_resolver::lookup_timeout)) {
+        publish(host, failure_of(host, outcome::temporary_failure, "the name servers do not answer"),
+                name_entry::stage::slow);
+      }
+    }
+    publish(host, answer.get(), name_entry::stage::idle);
+    const std::lock_guard lock{mutex};
+    --running_count;
+    lookup_ended.notify_all();
+  }
+
+  void answer_from_memory(const std::string& host) {
+    std::unique_lock lock{mutex};
+    auto& entry = names.at(host);
+    entry.lookup = name_entry::stage::slow;
+    if (!entry.last) return;
+    const auto answer = entry.interim_answer();
+    const auto answered = take_waiters(entry, [](const waiter& one) { return one.takes_last_addresses; });
+    lock.unlock();
+    for (const auto& one : answered) one.on_done(answer);
+  }
+
+  void publish(const std::string& host, resolution answer, name_entry::stage next) {
+    std::unique_lock lock{mutex};
+    auto& entry = names.at(host);
+    const auto before = entry.last.value_or(resolution{});
+    if (answer.is_remembered()) answer.addresses = before.addresses;
+    const auto stored = [](const resolution& one) { return one.usable().value_or(std::vector<std::string>{}); };
+    const bool must_save = entry.is_kept && !std::ranges::is_permutation(stored(before), stored(answer));
+    const bool is_late = std::exchange(entry.lookup, next) == name_entry::stage::slow;
+    entry.current_until = is_late ? now() + late_answer_lifetime : instant{};
+    entry.last = answer;
+    const auto answered = std::exchange(entry.waiters, {});
+    if (!entry.is_kept && next == name_entry::stage::idle) names.erase(host);
+    lock.unlock();
+    for (const auto& one : answered) one.on_done(answer);
+    if (must_save) save_last_addresses();
+  }
+
+  void save_last_addresses() {
+    const std::lock_guard saving{save_mutex};
+    host_table content;
+    std::unique_lock lock{mutex};
+    for (const auto& [host, entry] : names) {
+      if (entry.is_kept && entry.last && entry.last->usable()) content[host] = entry.last->addresses;
+    }
+    lock.unlock();
+    if (save) save(content);
+  }
+
+  static std::vector<waiter> take_waiters(name_entry& entry, const std::function<bool(const waiter&)>& is_taken) {
+    std::vector<waiter> out;
+    for (auto& one : std::exchange(entry.waiters, {})) (is_taken(one) ? out : entry.waiters).push_back(std::move(one));
+    return out;
+  }
+};
+
+name_table& process_names() {
+  static auto* const table = new name_table;  // never destroyed, because a lookup may still run when the process exits
+  return *table;
+}
 
 }  // namespace
 
@@ -51,94 +219,73 @@ bool may_be_own_address(const std::string& host) {
   return !probe || ::bind(probe.get(), found->ai_addr, found->ai_addrlen) == 0 || errno != EADDRNOTAVAIL;
 }
 
-result<std::vector<std::string>> addresses_of(const std::string& host) {
-  addrinfo hints{};
-  hints.ai_family = AF_UNSPEC;
-  hints.ai_socktype = SOCK_STREAM;
-  addrinfo* addresses = nullptr;
-  if (const int status = ::getaddrinfo(host.c_str(), nullptr, &hints, &addresses); status != 0) {
-    return fail(errc::not_found, "the host name '{}' cannot be resolved: {}", host,
-                std::string_view{::gai_strerror(status)});
-  }
-  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner{addresses, &::freeaddrinfo};
-  std::vector<std::string> out;
-  for (const addrinfo* entry = addresses; entry != nullptr; entry = entry->ai_next) {
-    std::array<char, NI_MAXHOST> text{};
-    if (::getnameinfo(entry->ai_addr, entry->ai_addrlen, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST) != 0) {
-      continue;
-    }
-    std::string address{text.data()};
-    if (std::ranges::find(out, address) == out.end()) out.push_back(std::move(address));
-  }
-  return out;
-}
-
-struct name_resolver::state {
-  struct lookup {
-    std::string host;
-    callback on_done;
-  };
-
-  std::mutex mutex;
-  std::condition_variable changed;
-  // Guarded by `mutex`.
-  std::deque<lookup> queue;
-  bool is_busy{false};
-  bool is_stopping{false};
-};
-
-name_resolver::name_resolver() : state_{std::make_shared<state>()} {
-  const scoped_signal_block signal_block;
-  thread_ = std::thread{[shared = state_] { work(shared); }};
-  pthread_setname_np(thread_.native_handle(), "names");
+result<std::vector<std::string>> resolution::usable() const {
+  if (state == outcome::no_such_name || addresses.empty()) return fail(error{errc::not_found, failure});
+  return addresses;
 }
 
 name_resolver::~name_resolver() {
-  bool is_busy = false;
-  std::deque<state::lookup> dropped;
-  {
-    const std::lock_guard lock{state_->mutex};
-    state_->is_stopping = true;
-    dropped.swap(state_->queue);
-    is_busy = state_->is_busy;
-  }
-  state_->changed.notify_one();
-  // getaddrinfo(3) cannot be interrupted, so detach a busy thread. That is safe: the thread co-owns the `state` and
-  // uses nothing else of this object.
-  if (is_busy) {
-    thread_.detach();
-  } else {
-    thread_.join();
+  std::vector<std::vector<waiter>> dropped;
+  const std::lock_guard lock{process_names().mutex};
+  for (auto& [host, entry] : process_names().names) {
+    dropped.push_back(name_table::take_waiters(entry, [this](const waiter& one) { return one.owner == this; }));
   }
 }
 
-bool name_resolver::look_up(std::string host, callback on_done) {
-  {
-    const std::lock_guard lock{state_->mutex};
-    if (state_->queue.size() >= queued_lookups_max) return false;
-    state_->queue.push_back({std::move(host), std::move(on_done)});
-  }
-  state_->changed.notify_one();
+void name_resolver::resolve(const std::string& host, handler on_done) {
+  if (is_numeric_host(host)) return on_done(query(host));
+  if (process_names().request(host, {this, /*takes_last_addresses=*/true, on_done})) return;
+  on_done(failure_of(host, outcome::temporary_failure, "too many lookups are running, or no thread can be started"));
+}
+
+bool name_resolver::look_up(const std::string& host, callback on_done) {
+  const auto pass_on = [on_done = std::move(on_done)](const resolution& found) {
+    on_done(found.is_remembered() ? fail(error{errc::not_found, found.failure}) : found.usable());
+  };
+  if (!is_numeric_host(host)) return process_names().request(host, {this, /*takes_last_addresses=*/false, pass_on});
+  pass_on(query(host));
   return true;
 }
 
-void name_resolver::work(const std::shared_ptr<state>& shared) {
-  std::unique_lock lock{shared->mutex};
-  while (true) {
-    shared->changed.wait(lock, [&] { return shared->is_stopping || !shared->queue.empty(); });
-    if (shared->is_stopping) return;
-    const auto next = std::move(shared->queue.front());
-    shared->queue.pop_front();
-    shared->is_busy = true;
-    lock.unlock();
-    auto answer = addresses_of(next.host);
-    lock.lock();
-    if (shared->is_stopping) return;
-    lock.unlock();
-    next.on_done(std::move(answer));
-    lock.lock();
-    shared->is_busy = false;
+resolution resolve_host(const std::string& host) {
+  const auto answer = std::make_shared<std::promise<resolution>>();
+  name_resolver resolver;
+  resolver.resolve(host, [answer](const resolution& found) { answer->set_value(found); });
+  return answer->get_future().get();
+}
+
+result<std::vector<std::string>> addresses_of(const std::string& host) { return resolve_host(host).usable(); }
+
+void prefetch_host(const std::string& host) {
+  std::unique_lock lock{process_names().mutex};
+  if (process_names().names.contains(host)) return;
+  lock.unlock();
+  name_resolver{}.resolve(host, [](const resolution&) {});
+}
+
+bool is_first_lookup_pending(const std::string& host) {
+  const std::lock_guard lock{process_names().mutex};
+  const auto found = process_names().names.find(host);
+  return found != process_names().names.end() && !found->second.last && found->second.lookup != name_entry::stage::idle;
+}
+
+void await_lookups() {
+  std::unique_lock lock{process_names().mutex};
+  process_names().lookup_ended.wait(lock, [] { return process_names().running_count == 0; });
+}
+
+void restore_last_addresses(const host_table& stored) {
+  const std::lock_guard lock{process_names().mutex};
+  for (const auto& [host, addresses] : stored) {
+    process_names().names.try_emplace(host, name_entry{.is_kept = true, .last = {{outcome::pending, addresses}}});
   }
+}
+
+void keep_last_addresses(std::function<void(const host_table&)> save) {
+  std::unique_lock saving{process_names().save_mutex};
+  process_names().save = std::move(save);
+  saving.unlock();
+  process_names().save_last_addresses();
 }
 
 }  // namespace muster::os

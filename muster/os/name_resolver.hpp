@@ -1,9 +1,10 @@
 #pragma once
 
+#include <chrono>
+#include <cstdint>
 #include <functional>
-#include <memory>
+#include <map>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "muster/base/result.hpp"
@@ -19,33 +20,64 @@ namespace muster::os {
 /// Returns false only if `host` is an IP address that certainly does not belong to this machine.
 [[nodiscard]] bool may_be_own_address(const std::string& host);
 
-/// Returns the host's numeric addresses in order of preference, without duplicates, or `not_found`. Blocks until the
-/// name servers answer.
-[[nodiscard]] result<std::vector<std::string>> addresses_of(const std::string& host);
+/// What this process knows about a host name.
+struct resolution {
+  enum class outcome : std::uint8_t { found, no_such_name, temporary_failure, pending };
 
-/// Resolves host names one at a time on its own thread, because a name server can be slow.
+  outcome state{outcome::pending};
+  /// Numeric addresses in order of preference. Unless `state` is `found`, they come from the last lookup that
+  /// succeeded, and may belong to another host by now.
+  std::vector<std::string> addresses{};
+  std::string failure{};  ///< why the last lookup failed
+
+  [[nodiscard]] bool is_remembered() const noexcept { return state != outcome::found; }
+  /// The addresses to use, which are the last ones while DNS is slow or down. Otherwise fails with `not_found`.
+  [[nodiscard]] result<std::vector<std::string>> usable() const;
+};
+
+/// Resolves host names concurrently. All objects of a process share the running lookups and each name's last addresses,
+/// so an object only owns its callbacks. A callback runs once, on the lookup's thread or before the call returns, and
+/// must not block. Thread-safe. See docs/internals/adr/0063-a-slow-lookup-is-not-an-absent-peer.md.
 class name_resolver {
  public:
-  /// Receives the result of `addresses_of`.
   using callback = std::function<void(result<std::vector<std::string>>)>;
+  using handler = std::function<void(const resolution&)>;
 
-  name_resolver();
+  /// How long `resolve` waits for a name that was looked up before.
+  static constexpr std::chrono::milliseconds refresh_timeout{100};
+  /// After this time, a lookup counts as a temporary failure.
+  static constexpr std::chrono::seconds lookup_timeout{30};
+
+  name_resolver() = default;
   name_resolver(const name_resolver&) = delete;
   name_resolver& operator=(const name_resolver&) = delete;
-  /// Does not wait for a running lookup. Its result and all queued lookups are dropped. If a lookup has just
-  /// finished, its callback may still run after the destructor returns.
+  /// Drops the waiting callbacks. One whose lookup has just finished may still run afterwards.
   ~name_resolver();
 
-  /// Queues a lookup; `on_done` runs on the resolver's thread. Returns false if 1,000 lookups are already queued.
-  /// Thread-safe.
-  bool look_up(std::string host, callback on_done);
-
- private:
-  struct state;
-  static void work(const std::shared_ptr<state>& shared);
-
-  std::shared_ptr<state> state_;
-  std::thread thread_;
+  /// Starts a lookup, and passes its outcome to `on_done`. Only a name's first lookup is awaited in full. For later
+  /// ones, `on_done` gets the last addresses or the last failure after `refresh_timeout`.
+  void resolve(const std::string& host, handler on_done);
+  /// Like `resolve`, but never gives the last addresses. Use it if the peer cannot prove its identity. Returns false,
+  /// without calling `on_done`, if too many lookups are running or no thread can be started.
+  bool look_up(const std::string& host, callback on_done);
 };
+
+/// A blocking form of `name_resolver::resolve`.
+[[nodiscard]] resolution resolve_host(const std::string& host);
+[[nodiscard]] result<std::vector<std::string>> addresses_of(const std::string& host);
+
+/// Starts the name's first lookup, so that a later caller need not wait for it. Does nothing if there has been one.
+void prefetch_host(const std::string& host);
+/// Whether the name's first lookup is still running, so that nothing is known about the name yet.
+[[nodiscard]] bool is_first_lookup_pending(const std::string& host);
+/// Blocks until no lookup is running. Call it before a fork, which would leave the lookups' threads behind.
+void await_lookups();
+
+using host_table = std::map<std::string, std::vector<std::string>>;
+/// Adds the last addresses that an earlier process has stored, for the names of which nothing is known yet.
+void restore_last_addresses(const host_table& stored);
+/// Calls `save` with the last addresses of all names, now and after each change. It may block, and its calls do not
+/// overlap.
+void keep_last_addresses(std::function<void(const host_table&)> save);
 
 }  // namespace muster::os

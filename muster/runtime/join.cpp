@@ -69,12 +69,10 @@ std::set<std::string> own_hosts_of(const net::transport_options& transport) {
 }
 
 /// Returns the function that resolves the seeds' host names. Also starts a background check that this node's own host
-/// names do not resolve to loopback. A resolver costs a thread, so one is created only if there is a host name to
-/// resolve.
+/// names do not resolve to loopback.
 named_seeds::lookup make_lookup(const join_plan& plan, std::shared_ptr<event_log> log) {
   auto own_names = own_hosts_of(plan.transport_options);
   std::erase_if(own_names, std::not_fn(os::is_network_name));
-  if (plan.seed_names.empty() && own_names.empty()) return [](const std::string&, const named_seeds::lookup_done&) {};
   const auto resolver = std::make_shared<os::name_resolver>();
   for (const auto& name : own_names) {
     resolver->look_up(name, [name, log](const result<std::vector<std::string>>& found) {
@@ -90,8 +88,9 @@ named_seeds::lookup make_lookup(const join_plan& plan, std::shared_ptr<event_log
   }
   return [resolver, log = std::move(log), may_warn = std::make_shared<std::atomic<bool>>(plan.has_default_address)](
              const std::string& host, named_seeds::lookup_done on_done) {
-    (void)resolver->look_up(host, [=, on_done = std::move(on_done)](const result<std::vector<std::string>>& found) {
-      if (found && *may_warn && std::ranges::none_of(*found, os::may_be_own_address) && may_warn->exchange(false)) {
+    resolver->resolve(host, [=, on_done = std::move(on_done)](const os::resolution& found) {
+      if (found.usable() && *may_warn && std::ranges::none_of(found.addresses, os::may_be_own_address) &&
+          may_warn->exchange(false)) {
         log->write(event{severity::warning, "seed_cannot_answer"}
                        .with("why", fmt::format("the seed '{}' {}", host, loopback_remedy))
                        .with("message",
@@ -167,22 +166,23 @@ result<std::shared_ptr<node>> try_join(actor_system& system, join_options settin
   result<listed_seeds::source> listed;
   if (!plan->seed_service.empty()) listed = follow_service_seed(system, *plan, log);
   if (!listed) return fail(std::move(listed).error());
-  const auto guard = net::uses_tls(plan->transport_options) ? std::make_shared<join_guard>() : nullptr;
-  plan->transport_options.join_guard = guard;
+  const bool uses_tls = net::uses_tls(plan->transport_options);
+  const auto guard = uses_tls || !plan->seed_names.empty() ? std::make_shared<join_guard>(uses_tls) : nullptr;
+  if (uses_tls) plan->transport_options.join_guard = guard;
   const bool may_move = plan->node.rejoin && plan->transport_options.published.empty() &&
                         std::ranges::any_of(own_hosts_of(plan->transport_options), net::is_wildcard);
   // Let only `make_transport` own these addresses. When the node can no longer rejoin, that function is destroyed and
   // frees them, which stops the `address_follower`.
   const auto addresses = may_move ? std::make_shared<address_follower::addresses_at_start>() : nullptr;
-  auto make_transport = [log, ice, addresses, listed = *std::move(listed), readers = *poller,
-                         options = plan->transport_options, names = plan->seed_names,
+  auto make_transport = [log, ice, addresses, guard, seeds = plan->node.seeds, listed = *std::move(listed),
+                         readers = *poller, options = plan->transport_options, names = plan->seed_names,
                          look_up = make_lookup(*plan, log)]() -> result<std::shared_ptr<transport>> {
     if (addresses) addresses->with([](auto& known) { known = os::read_local_network().external; });
     auto made = ice != nullptr && !options.is_guest
                     ? ice->make_transport(options, *log, readers)
                     : result<std::shared_ptr<transport>>{net::make_socket_transport(options, *log, readers)};
     if (!made) return fail(std::move(made).error());
-    auto named = std::make_shared<named_seeds>(log, *std::move(made), names, look_up);
+    auto named = std::make_shared<named_seeds>(log, *std::move(made), names, look_up, seeds, guard);
     if (listed.seed.empty()) return named;
     return std::make_shared<listed_seeds>(std::move(named), listed);
   };

@@ -4,9 +4,12 @@
 
 #include <fmt/format.h>
 
+#include "muster/cluster/frame.hpp"
 #include "muster/config/endpoint_text.hpp"
+#include "muster/membership/member.hpp"
+#include "muster/membership/message_codec.hpp"
 #include "muster/net/cluster_address.hpp"
-#include "muster/os/name_resolver.hpp"
+#include "muster/os/clock.hpp"
 
 namespace muster::cluster {
 namespace {
@@ -15,11 +18,29 @@ namespace {
 /// keeps trying to join.
 constexpr std::size_t waiting_max = 8;
 
+/// Adds a `membership::search` to a hello, so that only a process with a common past or a common seed answers it.
+/// Returns other frames unchanged.
+shared_frame with_search(const shared_frame& frame, const std::vector<std::string>& seeds) {
+  const auto parts = decode_frame(*frame);
+  if (!parts || parts->header.layer != channel::membership) return frame;
+  auto message = membership::decode(parts->payload);
+  auto* const hello = message ? std::get_if<membership::hello>(&message->body) : nullptr;
+  if (hello == nullptr || hello->search) return frame;
+  auto& keys = hello->search.emplace().seeds;
+  for (const auto& seed : seeds) keys.push_back(membership::identity_key(seed, membership::incarnation{0}));
+  return std::make_shared<const bytes>(encode_frame(parts->header, membership::encode(*message)));
+}
+
 }  // namespace
 
 named_seeds::named_seeds(std::shared_ptr<event_log> log, std::shared_ptr<transport> inner,
-                         std::vector<seed_name> seed_names, lookup look_up)
-    : log_{std::move(log)}, inner_{std::move(inner)}, look_up_{std::move(look_up)} {
+                         std::vector<seed_name> seed_names, lookup look_up, std::vector<std::string> all_seeds,
+                         std::shared_ptr<join_guard> guard)
+    : log_{std::move(log)},
+      inner_{std::move(inner)},
+      look_up_{std::move(look_up)},
+      all_seeds_{std::move(all_seeds)},
+      guard_{std::move(guard)} {
   for (auto& seed : seed_names) {
     std::string address = seed.address;
     seeds_.emplace(std::move(address), name_state{.name = std::move(seed)});
@@ -47,11 +68,11 @@ void named_seeds::add_own_addresses(const std::string& address) {
     }
     if (os::is_numeric_host(*endpoint.host)) continue;
     look_up_(*endpoint.host, [weak = weak_from_this(), transport = endpoint.transport,
-                              port = endpoint.port](const result<std::vector<std::string>>& hosts) {
+                              port = endpoint.port](const os::resolution& found) {
       const auto self = weak.lock();
-      if (!self || !hosts) return;
+      if (!self || !found.usable()) return;
       const std::lock_guard lock{self->mutex_};
-      for (const auto& host : *hosts) self->own_addresses_.insert(net::format_endpoint(transport, host, port));
+      for (const auto& host : found.addresses) self->own_addresses_.insert(net::format_endpoint(transport, host, port));
     });
   }
 }
@@ -88,6 +109,7 @@ void named_seeds::expect(const std::string& address, std::string_view name) {
 
 bool named_seeds::queue_for_lookup(const std::string& address, channel channel, const shared_frame& frame) {
   std::string host;
+  bool is_first = false;
   {
     const std::lock_guard lock{mutex_};
     const auto found = seeds_.find(address);
@@ -97,14 +119,19 @@ bool named_seeds::queue_for_lookup(const std::string& address, channel channel, 
     if (seed.waiting_frames.size() < waiting_max) seed.waiting_frames.emplace_back(channel, frame);
     if (std::exchange(seed.is_resolving, true)) return true;
     host = seed.name.host;
+    is_first = !std::exchange(seed.was_looked_up, true);
   }
-  look_up_(host, [weak = weak_from_this(), address](const result<std::vector<std::string>>& hosts) {
-    if (const auto self = weak.lock()) self->handle_resolved(address, hosts);
+  const auto guard = is_first ? guard_ : nullptr;
+  if (guard) guard->handle_lookup_begun(host, os::now());
+  look_up_(host, [weak = weak_from_this(), address, host, guard](const os::resolution& found) {
+    if (const auto self = weak.lock()) self->handle_resolved(address, found);
+    if (guard) guard->handle_lookup_ended(host, os::now());
   });
   return true;
 }
 
-void named_seeds::handle_resolved(const std::string& address, const result<std::vector<std::string>>& hosts) {
+void named_seeds::handle_resolved(const std::string& address, const os::resolution& found) {
+  const auto hosts = found.usable();
   std::vector<std::pair<channel, shared_frame>> frames;
   std::vector<std::string> targets;
   std::shared_ptr<transport_receiver> own_receiver;
@@ -139,6 +166,10 @@ void named_seeds::handle_resolved(const std::string& address, const result<std::
                     .with("seed", address)
                     .with("why", hosts.error().message)
                     .with("message", "the seed could not be resolved; check its name in --seed (cluster.seeds)"));
+  }
+  // Another cluster may have taken one of the name's last addresses.
+  if (found.is_remembered()) {
+    for (auto& [channel, frame] : frames) frame = with_search(frame, all_seeds_);
   }
   for (const auto& target : targets) {
     // If the transport refuses a frame, dropping it is safe, because the node keeps trying to join.

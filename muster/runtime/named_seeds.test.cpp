@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "muster/cluster/frame.hpp"
+#include "muster/membership/message_codec.hpp"
 #include "tests/support/event_recorder.hpp"
 
 namespace muster::cluster {
@@ -35,7 +37,9 @@ class named_seeds_test : public ::testing::Test {
     ASSERT_FALSE(lookups_.empty());
     const auto [host, on_done] = std::move(lookups_.front());
     lookups_.erase(lookups_.begin());
-    on_done(std::move(addresses));
+    using enum os::resolution::outcome;
+    on_done(addresses ? os::resolution{found, *addresses}
+                      : os::resolution{no_such_name, {}, addresses.error().message});
   }
 
   using sent_frames = std::vector<std::pair<std::string, std::string>>;
@@ -68,6 +72,20 @@ TEST_F(named_seeds_test, resolve_a_name_for_each_send_with_one_lookup_at_a_time)
   send(seed_address_, "three");
   answer_lookup(std::vector<std::string>{"10.0.0.3"});
   EXPECT_EQ(transport_->sent.back(), (std::pair<std::string, std::string>{"tcp -h 10.0.0.3 -p 4070", "three"}));
+}
+
+TEST_F(named_seeds_test, do_not_invite_another_cluster_at_a_remembered_address) {
+  start();
+  const auto hello = encode_frame({.layer = channel::membership}, membership::encode({.body = membership::hello{}}));
+  for (const auto state : {os::resolution::outcome::found, os::resolution::outcome::pending}) {
+    EXPECT_EQ(seeds_->send(seed_address_, channel::membership, std::make_shared<const bytes>(hello)),
+              send_outcome::accepted);
+    lookups_.back().second({state, {"10.0.0.2"}});
+    const bytes sent{transport_->sent.back().second.begin(), transport_->sent.back().second.end()};
+    const auto message = membership::decode(decode_frame(sent).value().payload).value();
+    const bool demands_proof = std::get<membership::hello>(message.body).search.has_value();
+    EXPECT_EQ(demands_proof, state == os::resolution::outcome::pending);
+  }
 }
 
 TEST_F(named_seeds_test, warn_once_about_an_unknown_name) {

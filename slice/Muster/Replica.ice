@@ -75,5 +75,9 @@ module Muster
         /// Returns the addresses of the replica's machine, including those at which it does not listen. If the grid's
         /// certificates have roles, only a server gets any.
         AddressSeq getAddresses();
+
+        /// Returns the address from which the caller has connected, as the replica sees it. An agent learns from it
+        /// that it is behind NAT. Releases before 0.9.0 lack this operation.
+        string getCallerAddress();
     }
 }

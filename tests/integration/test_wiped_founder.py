@@ -35,29 +35,32 @@ class WipedFounderTest(FoundedGridTest):
         self.wait_problems(self.slave)
         self.assertTrue(is_alive(self.pid))
 
-    def test_after_a_power_cut_it_starts_first_together_with_another_wiped_server(self):
-        third = self.add("c", "--server", self.founder).start()
-        self.wait_roles(self.slave, a="master", b="slave", c="slave")
+    def test_after_a_power_cut_it_starts_first_and_its_agents_keep_their_programs(self):
         for machine in (self.agent, self.slave):
             machine.stop()
-        self.wipe(third)
         self.wipe(self.founder)
         self.founder.start()
-        third.start()
         self.agent.start(wait=False).wait_log("event=other_grid")
         self.slave.start(wait=False)
-        self.wait_roles(self.slave, a="slave", b="slave", c="slave")
-        for machine in (self.agent, self.founder, third):
+        self.wait_roles(self.slave, a="slave", b="slave")
+        for machine in (self.agent, self.founder):
             machine.wait_health({"n/web-1": "passing"})
 
-    def test_its_agent_returns_too_although_a_new_server_has_joined_the_empty_grid(self):
+    def test_once_it_has_a_slave_it_returns_only_after_a_command(self):
         self.slave.suspend()
         self.wipe(self.founder)
         self.founder.start()
-        self.add("new", "--server", self.founder).start()
+        new = self.add("new", "--server", self.founder).start()
         self.founder.wait_log("event=session_opened replica=new")
         self.slave.resume()
-        self.founder.wait_health({"n/web-1": "passing"})
+        self.founder.wait_log("kind=other_grid")
+        self.slave.muster("replicas", "promote", "b")  # this calls the founder, whose name the slave remembers
+        self.wait_roles(self.founder, a="master", new="slave")
+        for machine in (self.founder, new):
+            self.wipe(machine)
+        for machine in (self.founder, new):
+            machine.start(wait=False).wait_health({"n/web-1": "passing"})
+        self.assertTrue(is_alive(self.pid))
 
     def test_it_keeps_a_database_that_a_user_has_changed(self):
         self.slave.suspend()

@@ -34,9 +34,10 @@ struct options {
   /// The grid to which the node belongs, as last stored on disk. Nullopt if the node is new, or if the operator has
   /// pointed it at another grid.
   std::optional<node_protocol::known_grid> grid{};
+  std::optional<node_protocol::known_grid> former_grid{};  ///< see `recollection::former_grid`
   std::vector<std::string> locator_addresses{};  ///< the configured locator addresses (`known_grid::configured`)
   bool starts_without_replica{false};            ///< run the stored plans if no replica assigns servers at startup
-  std::vector<descriptor::server_plan> stored_plans{};  ///< the plans that were last stored on disk for `grid`
+  std::vector<descriptor::server_plan> stored_plans{};  ///< the plans that were last stored for `grid` or `former_grid`
   /// The revocations that `store_revocations` last stored. Nullopt unless the grid's certificates have roles, because
   /// only a role proves that the sender of a revocation is a replica.
   std::optional<trust::revocations> revoked{};

@@ -86,6 +86,17 @@ void own_grid::join_with_servers(const uuid& new_database) {
   join(new_database);
 }
 
+void own_grid::join_first(const std::string& name, const node_protocol::position& position) {
+  const auto& former = shared_.settings.former_grid;
+  const auto has_name = [&](const node_protocol::member& one) { return one.address.name == name; };
+  // A new grid has at most one change, which has created its first token.
+  const bool is_rebuilt = former && shared_.settings.is_agent && former->database != position.database &&
+                          position.serial <= 1 && std::ranges::any_of(former->replicas, has_name);
+  if (!is_rebuilt) return join(position.database);
+  current_ = former;
+  join_with_servers(position.database);
+}
+
 bool own_grid::is_inherited(const std::string& server) const {
   return current_->servers && !has_dropped(server) && current_->servers->changed_at.at(server) == inherited_serial;
 }
@@ -256,14 +267,16 @@ void own_grid::note_stranger(const node_protocol::replica_status& status) {
   }
 }
 
-std::vector<std::string> own_grid::replicas_not_replaced(const std::string& stranger,
-                                                         const uuid& other_database) const {
+void own_grid::note_configured_stranger(const std::string& name, const uuid& other_database) {
+  for (const auto& known : current_->replicas) {
+    if (known.address.name == name) replaced_[name] = other_database;
+  }
+}
+
+std::vector<std::string> own_grid::replicas_not_replaced(const uuid& other_database) const {
   std::vector<std::string> out;
   for (const auto& known : current_->replicas) {
     const auto& name = known.address.name;
-    // If the node has only one configured address, a replica counts as replaced as soon as the other grid's replica has
-    // its name. The hosts need not match, because the address may be a DNS name that now resolves to a new machine.
-    if (name == stranger && current_->configured.size() == 1) continue;
     const auto found = replaced_.find(name);
     if (found == replaced_.end() || found->second != other_database) out.push_back(name);
   }

@@ -42,6 +42,9 @@ class own_grid {
   /// Joins the grid of `new_database`, but keeps the former grid's servers. Each counts as *inherited* until a replica
   /// of the new grid mentions it in an `assignment`.
   void join_with_servers(const uuid& new_database);
+  /// Joins the grid of the replica `name`, while the node has no grid. An agent whose --join has changed keeps its
+  /// servers if that grid is new, and its former grid had a replica of that name.
+  void join_first(const std::string& name, const node_protocol::position& position);
   [[nodiscard]] bool is_inherited(const std::string& server) const;
   /// Replaces the known replicas with the master's list, so that replicas that an operator has removed disappear. The
   /// list also omits replicas that this master has never met, so an unlisted replica is dropped only if the master
@@ -87,10 +90,11 @@ class own_grid {
   /// Handles the status of a replica of another grid. If an active replica in that status has taken the place of one of
   /// this grid's replicas, records the latter as replaced.
   void note_stranger(const node_protocol::replica_status& status);
-  /// The names of the grid's replicas that have not been replaced by a replica of `other_database`. `stranger` names
-  /// the replica of that database to which the node's configuration leads.
-  [[nodiscard]] std::vector<std::string> replicas_not_replaced(const std::string& stranger,
-                                                               const uuid& other_database) const;
+  /// Records that the node's configuration leads to the replica `name` of `other_database`. It has replaced the grid's
+  /// replica of that name, even if it runs on another host, because a rebuilt machine often gets a new address.
+  void note_configured_stranger(const std::string& name, const uuid& other_database);
+  /// The names of the grid's replicas that have not been replaced by a replica of `other_database`.
+  [[nodiscard]] std::vector<std::string> replicas_not_replaced(const uuid& other_database) const;
 
   /// Starts writing the node's record of its grid to disk, if it has changed. Call it after each batch of inputs.
   void store();

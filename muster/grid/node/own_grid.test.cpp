@@ -96,6 +96,15 @@ TEST(a_nodes_grid, changes_also_if_the_replicas_of_the_other_database_do_not_lis
   EXPECT_TRUE(node.subscribes_to(node.meet("a", /*port=*/1, master_of(second_database, {{"a", proxy_at(1)}}))));
 }
 
+TEST(a_nodes_grid, changes_if_its_configuration_leads_to_replicas_of_the_same_names_on_new_hosts) {
+  restarted_node node;
+  const auto rebuilt = master_of(second_database, {{"a", proxy_at(3, 'n')}, {"b", proxy_at(4, 'n')}});
+  const auto master = node.meet("a", /*port=*/3, rebuilt);
+  EXPECT_FALSE(node.subscribes_to(master)) << "the old 'b' may still have the data";
+  node.meet("b", /*port=*/4, {.log_position = {.database = second_database}, .replicas = rebuilt.replicas});
+  EXPECT_EQ(node.stored_grid.value().database, second_database);
+}
+
 TEST(a_nodes_grid, is_not_left_for_a_stranger_that_only_shares_the_address_of_a_docker_bridge) {
   const auto with_bridge = [](std::uint8_t host) {
     const auto real = proxy_at(2, host);
@@ -120,7 +129,8 @@ TEST(a_nodes_grid, does_not_wait_for_a_replica_that_was_forgotten) {
 
 TEST(a_nodes_grid, is_left_only_for_a_locator_that_names_none_of_its_replicas) {
   const auto leaves_for = [](const std::vector<std::string>& configured) {
-    return recall(encode_known_grid(grid_of_two()), fail(errc::not_found, "no plans"), configured)->leaves_grid;
+    return recall(encode_known_grid(grid_of_two()), fail(errc::not_found, "no plans"), configured)
+        ->former_grid.has_value();
   };
   EXPECT_FALSE(leaves_for({"h:11"}));
   EXPECT_FALSE(leaves_for({"new:4061", "h:12"}));

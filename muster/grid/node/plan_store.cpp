@@ -32,7 +32,8 @@ plan_store::plan_store(context& shared) : shared_{shared}, file_{shared, event{s
     return;
   }
   for (const auto& plan : settings.stored_plans) plans_.emplace(plan.id, plan);
-  due_at_ = shared.now + replica_wait;
+  // The plans of a former grid are used only if the next grid keeps their servers.
+  if (settings.grid) due_at_ = shared.now + replica_wait;
 }
 
 void plan_store::note(const node_protocol::assignment& message, const std::set<std::string>& kept) {

@@ -43,12 +43,12 @@ result<recollection> recall(const result<bytes>& grid_file, const result<bytes>&
         fmt::format("the node has left its previous grid (database {}), because none of its configured addresses is a "
                     "known address of that grid",
                     grid->database));
-    out.leaves_grid = true;
-    return out;
+    out.former_grid = *grid;
+  } else {
+    out.grid = *grid;
   }
-  out.grid = *std::move(grid);
   auto plans = plans_file.and_then(node_protocol::decode_stored_plans);
-  if (plans && plans->database == out.grid->database) out.plans = std::move(plans->servers);
+  if (plans && plans->database == grid->database) out.plans = std::move(plans->servers);
   if (!plans && plans.error().code != errc::not_found) {
     out.events.push_back(event{severity::warning, "plans_not_stored"}.with(
         "message", "the file muster/plans cannot be read: " + plans.error().message +

@@ -15,8 +15,10 @@ struct recollection {
   /// The grid to which the node belongs. Nullopt if the node is new, if the file is corrupt, or if the operator has
   /// pointed the node at another grid.
   std::optional<node_protocol::known_grid> grid{};
-  std::vector<descriptor::server_plan> plans{};  ///< empty unless the stored plans belong to `grid`
-  bool leaves_grid{false};                       ///< the node leaves its grid, so the caller must delete the grid file
+  /// The stored grid, if none of the node's configured addresses belongs to it. Its file stays until the node has
+  /// joined a grid, so that a mistyped address can be corrected.
+  std::optional<node_protocol::known_grid> former_grid{};
+  std::vector<descriptor::server_plan> plans{};  ///< empty unless the stored plans belong to one of these grids
   trust::revocations revoked{};  ///< The revoked certificates. `recall` leaves this empty for its caller to fill in.
   std::vector<event> events{};
 };

@@ -110,7 +110,7 @@ void replica_sessions::handle(link_id link, const node_protocol::welcome& messag
   peer.status = {};
   // A new node joins the grid as soon as a configured replica answers. If it waited for its list of servers, a replica
   // of another grid could answer first at one of the listed replicas' addresses.
-  if (!grid_.database() && peer.is_named) grid_.join(message.status.log_position.database);
+  if (!grid_.database() && peer.is_named) grid_.join_first(message.replica, message.status.log_position);
   peer.is_open = true;
   peer.session_timeout = message.session_timeout;
   peer.retry_backoff.reset();
@@ -307,7 +307,8 @@ bool replica_sessions::is_stranger(const node_protocol::replica_status& status) 
 bool replica_sessions::follow_stranger(replica& peer, const node_protocol::welcome& message) {
   const auto& database = message.status.log_position.database;
   grid_.note_stranger(message.status);
-  auto keepers = grid_.replicas_not_replaced(message.replica, database);
+  if (peer.is_named) grid_.note_configured_stranger(message.replica, database);
+  auto keepers = grid_.replicas_not_replaced(database);
   for (const auto& [endpoints, other] : replicas_) {
     if (other.is_open && !is_stranger(other.status) && std::ranges::count(keepers, other.name) == 0) {
       keepers.push_back(other.name);
@@ -328,7 +329,8 @@ bool replica_sessions::follow_stranger(replica& peer, const node_protocol::welco
         "node '{0}' belongs to the grid of replica '{2}' (database {1}), but its locator also leads to replica '{3}' "
         "of another grid (database {4}); "
         "if '{5}' has lost its data, start it once with --initdb-from-replica {6} and a locator or --join that "
-        "names '{6}'; to move the node instead, stop it and run `muster nodes leave {7}` on its machine",
+        "names '{6}'; if another grid has taken that address, remove it from the node's locator or --join; to move "
+        "the node instead, stop it and run `muster nodes leave {7}` on its machine",
         facts.name, *grid_.database(), fmt::join(keepers, "', '"), message.replica, database, emptied, source,
         facts.data_directory);
     complain_about(peer, text);
@@ -527,7 +529,7 @@ void replica_sessions::choose_source() {
   }
   const auto new_source = best != nullptr ? best->link : std::nullopt;
   if (best != nullptr && !grid_.database()) {
-    grid_.join(best->status.log_position.database);
+    grid_.join_first(best->name, best->status.log_position);
     learn_replicas_from(*best);
   }
   if (new_source == source_) return;

@@ -43,6 +43,7 @@ void machine_keeper::note_call(const std::string& name, const trust::peer& origi
 void machine_keeper::follow(const published_state& state, instant now) {
   if (!stored_.applications().is_same_as(state.view.state.applications())) note_departed_programs(state.view.state);
   if (std::exchange(replicas_, state.replicas) != state.replicas) note_forgotten(*replicas_);
+  if (state.members && state.members != members_) note_forgotten_replicas(state.members);
   if (now < next_deadline()) return;
   next_save_at_ = now + std::chrono::seconds{1};
   save();
@@ -70,6 +71,22 @@ void machine_keeper::note_forgotten(const replica_list& replicas) {
     auto record = book_.get(name);
     record.node_host.clear();
     record.runs_programs = false;
+    put(name, std::move(record));
+  }
+}
+
+// Records a forgotten replica's host, so that a search can tell when another machine has been given that address.
+void machine_keeper::note_forgotten_replicas(std::shared_ptr<const std::vector<node_protocol::member>> members) {
+  const auto before = std::exchange(members_, std::move(members));
+  if (!before) return;
+  for (const auto& [address, client] : *before) {
+    const auto& name = address.name;
+    const auto endpoints = ip_endpoints_of(client.view());
+    if (endpoints.size() != 1 ||
+        std::ranges::count(*members_, name, [](const auto& one) { return one.address.name; }) != 0)
+      continue;
+    auto record = book_.get(name);
+    record.replica_host = endpoints.front().host;
     put(name, std::move(record));
   }
 }

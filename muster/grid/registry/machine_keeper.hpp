@@ -44,6 +44,7 @@ class machine_keeper {
                  const std::string& daemon);
   void note_departed_programs(const catalog::state& stored);
   void note_forgotten(const replica_list& replicas);
+  void note_forgotten_replicas(std::shared_ptr<const std::vector<node_protocol::member>> members);
   void put(const std::string& name, trust::machine_record record);
   void report(audit_record record);
 
@@ -53,6 +54,7 @@ class machine_keeper {
   catalog::state stored_;                         ///< the catalog at the last call of `follow`
   std::shared_ptr<const replica_list> replicas_;  ///< the replicas at the last call of `follow`
   std::set<std::string> forgotten_;               ///< the agents that `replicas_` list as forgotten
+  std::shared_ptr<const std::vector<node_protocol::member>> members_;
   bool is_saved_{true};
   instant next_save_at_{};
   std::string logged_failure_;

@@ -210,7 +210,10 @@ void replication_driver::perform(replication::ready& effects) {
   if (effects.replicas) hooks_.on_replica_set(std::move(effects.replicas));
   for (const auto& event : effects.events) report(event);
   answer(std::move(effects.completions));
-  if (effects.discovery) peers_.discover(std::move(*effects.discovery));
+  if (effects.discovery) {
+    hooks_.on_search(*effects.discovery);
+    peers_.discover(std::move(*effects.discovery));
+  }
   // Start the call to the arbiter from the strand, on purpose: if a commit hangs and blocks the strand, the master
   // stops renewing its record at the arbiter, and so loses its role.
   if (effects.arbiter_call) {

@@ -38,6 +38,8 @@ class replication_driver {
     catalog_machine::observer on_state;
     std::function<void(std::shared_ptr<const replication::replica_set>)> on_replica_set;
     std::function<void(const replication::event&)> on_event;
+    /// Completes a request for a search before the transport gets it.
+    std::function<void(replication::discover&)> on_search{[](replication::discover&) {}};
   };
 
   using change_done = std::function<void(result<replication::serial>)>;

@@ -8,6 +8,7 @@
 #include "muster/grid/catalog/release.hpp"
 #include "muster/grid/lineage/comparison.hpp"
 #include "muster/grid/node/protocol/histories.hpp"
+#include "muster/grid/replication/checks/history_checks.hpp"
 
 namespace muster::registry {
 namespace {
@@ -50,9 +51,20 @@ void role_keeper::handle_listening() {
 void role_keeper::listen_to_nodes(instant now) {
   auto& replica = ports_.driver.replica();
   const bool is_master = replica.current_phase() == replication::phase::serving;
-  const auto told = is_master ? ports_.publisher.current()->nodes.missing_changes : decltype(heard_from_nodes_){};
-  if (std::exchange(heard_from_nodes_, told).is_same_as(told)) return;
+  const auto state = ports_.publisher.current();
+  const auto told = is_master ? state->nodes.missing_changes : decltype(heard_from_nodes_){};
+  const auto& complaints = state->nodes.complaints;
+  const std::string dissenter{
+      is_master && !complaints.empty() && is_empty_and_alone(*state) ? (*complaints.begin()).id() : ""};
+  const bool has_same_dissenter = std::exchange(dissenting_node_, dissenter) == dissenter;
+  if (std::exchange(heard_from_nodes_, told).is_same_as(told) && has_same_dissenter) return;
   std::optional<std::string> trouble;
+  if (!dissenter.empty()) {
+    trouble = fmt::format(
+        "this master is empty, but node '{}' belongs to a grid with another database; to get that data, start the "
+        "master once with --initdb-from-replica SLAVE and an Ice.Default.Locator that names that slave",
+        dissenter);
+  }
   for (const auto& node : told) {
     const auto seen = to_history(replica.history().database, node.value->history);
     if (!compare(replica.history(), seen).is_successor()) continue;
@@ -64,6 +76,11 @@ void role_keeper::listen_to_nodes(instant now) {
   }
   replica.handle_later_term(std::move(trouble), now);
   ports_.publisher.republish_if_trouble_changed();
+}
+
+bool role_keeper::is_empty_and_alone(const published_state& state) const {
+  return is_newly_founded(ports_.driver.replica().history()) && !ports_.driver.machine().has_user_data() &&
+         state.replicas->replicas.size() == 1 && state.nodes.nodes.empty();
 }
 
 duration role_keeper::staleness() const {

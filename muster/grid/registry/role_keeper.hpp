@@ -66,8 +66,10 @@ class role_keeper {
   [[nodiscard]] bool would_replace_master(const std::string& successor) const;
   [[nodiscard]] result<void> check_against_nodes() const;
   [[nodiscard]] result<void> check_against_old_nodes() const;
-  /// Notifies the replication core if a node has seen a later term than this master's.
+  /// Notifies the replication core if the nodes' reports show that this master lacks the grid's data.
   void listen_to_nodes(instant now);
+  /// Whether this master is unchanged, and no slave or node follows it.
+  [[nodiscard]] bool is_empty_and_alone(const published_state& state) const;
   void forget_with_master(instant now);
   /// Wraps `answer` so that it runs after the current turn. The new roles are published by then, so the caller sees
   /// them.
@@ -80,6 +82,7 @@ class role_keeper {
   /// the monotonic clock starts.
   const instant old_sessions_end_;
   decltype(deployment::grid_state::missing_changes) heard_from_nodes_;
+  std::string dissenting_node_;  ///< a node that refuses to follow this empty master
   instant nodes_arrive_at_{instant_never};
   std::function<void()> held_promotion_;
   /// When this replica last heard from a master, or was the master itself.

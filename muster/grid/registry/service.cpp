@@ -150,6 +150,10 @@ result<void> service::load(const replication::options& options) {
       .on_state = [this](const catalog::state&) { publish_batch(); },
       .on_replica_set = [this](auto replicas) { publisher_.set_replicas(std::move(replicas)); },
       .on_event = [this](const replication::event& core_event) { handle_event(core_event); },
+      .on_search =
+          [this](auto& search) {
+            search.forgotten_replicas = former_replicas(trust_.machines(), search.question.remembered);
+          },
   };
   if (auto loaded = driver_.load(options, std::move(hooks)); !loaded) return loaded;
   if (driver_.replica().history().has_database()) stage_ = stage::starting_with_database;
@@ -493,6 +497,10 @@ void service::handle_locators(std::vector<std::string> addresses, std::uint64_t 
 
 void service::handle_contact(replication::contact outcome, std::uint64_t round) {
   strand_.post([this, round, outcome = std::move(outcome)] { driver_.replica().handle_contact(outcome, round); });
+}
+
+void service::handle_slow_lookup(std::uint64_t round) {
+  strand_.post([this, round] { driver_.replica().handle_slow_lookup(round); });
 }
 
 void service::forget_replica(replication::replica_info replica) {

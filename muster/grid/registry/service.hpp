@@ -179,10 +179,11 @@ class service {
   void handle_peer_gone(replication::peer_id peer);
   /// Ends a search for other replicas (`transport::discover`): each one has answered or is unreachable.
   void handle_discovery_complete(std::uint64_t round);
-  /// These two functions report on a search for other replicas: the addresses to which the locators resolved, and the
-  /// outcome of contacting one peer.
+  /// These functions report on a search for other replicas: the addresses to which the locators resolved, the outcome
+  /// of contacting one peer, and a pending DNS lookup.
   void handle_locators(std::vector<std::string> addresses, std::uint64_t round);
   void handle_contact(replication::contact outcome, std::uint64_t round);
+  void handle_slow_lookup(std::uint64_t round);
   /// Forgets a known replica, because a replica of another database has answered at its address.
   void forget_replica(replication::replica_info replica);
   /// Runs `use` on the strand, so that the transport can learn which peer is the master or an active slave.

@@ -4,6 +4,7 @@
 // effects from `replica::poll_ready` and carries them out.
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -47,6 +48,8 @@ struct completion {
 struct discover {
   describe question;
   std::vector<replica_info> known_replicas;
+  /// The names of former replicas, by host. The core leaves this empty, for its driver to fill in.
+  std::multimap<std::string, std::string> forgotten_replicas{};
 };
 
 /// Asks the driver to save a *diverged tail*: this replica's last changes, which it must drop because the master lacks

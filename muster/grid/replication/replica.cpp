@@ -111,7 +111,14 @@ class replica::state {
 
   // These overloads do the message handling that is the same in every state.
   void dispatch(peer_id from, const describe& received, instant now) {
-    shared.send(from, description{.round = received.round, .from = shared.describe_self()});
+    const bool is_empty_slave = !shared.history().has_database() && shared.role() == role::slave;
+    if (!is_empty_slave || shared.emptiness.grant_answer(received.from, now)) {
+      shared.send(from, description{.round = received.round, .from = shared.describe_self()});
+    }
+    // Do not follow a master that has called this address in search of another replica.
+    if (is_empty_slave && is_serving_master(received.from) && is_call_for_other_replica(shared, received)) {
+      return shared.emptiness.observe(received.from, now);
+    }
     observe(received.from, now);
     if (is_call_of_former_grid(shared, received)) resync({from, received.from}, now);
   }
@@ -189,7 +196,7 @@ class replica::state {
     }
     if (shared.storage_refusal) return shared.storage_refusal;
     if (shared.higher_term) return shared.higher_term;
-    if (awaits_bootstrap && !shared.options.has_arbiter) return conditions::awaits_bootstrap{};
+    if (awaits_bootstrap && !shared.options.has_arbiter) return bootstrap_wait();
     return arbiter.fault();
   }
 
@@ -223,6 +230,11 @@ class replica::state {
     machine.become(to::copying{reason, former_role, source}, now);
   }
 
+  [[nodiscard]] conditions::awaits_bootstrap bootstrap_wait() const {
+    const auto direct = shared.contacts.check_not_forwarded();
+    return {direct ? "" : direct.error().message};
+  }
+
   void update_bootstrap_wait(instant now) {
     const bool is_empty = !shared.history().has_database();
     if (shared.options.has_arbiter) {
@@ -232,7 +244,7 @@ class replica::state {
     } else if (!awaits_bootstrap) {
       const bool has_found_no_master = shared.phase() == phase::searching && own_follower()->search_end();
       awaits_bootstrap = has_found_no_master || shared.operation.get<operations::bootstrap>() != nullptr;
-      if (awaits_bootstrap) shared.report(event_kind::no_master, "", shared.text_of(conditions::awaits_bootstrap{}));
+      if (awaits_bootstrap) shared.report(event_kind::no_master, "", shared.text_of(bootstrap_wait()));
     }
   }
 
@@ -358,6 +370,8 @@ void replica::handle_contact(const contact& outcome, std::uint64_t round) {
   if (candidate != nullptr && !candidate->counts_round(round)) return;
   state_->shared.emptiness.handle_locator_answer(outcome.peer, state_->last_input_time);
 }
+
+void replica::handle_slow_lookup(std::uint64_t round) noexcept { state_->shared.contacts.handle_slow_lookup(round); }
 
 void replica::forget_replica(const replica_info& known, instant now) {
   state_->shared.journal.forget_replica(known, now);

@@ -101,6 +101,9 @@ class replica {
   /// Reports the outcome of contacting one peer in the search for replicas with this `round` number. Report
   /// `reach::answered` only after passing the peer's answer to `handle_message`, or if the peer is this replica itself.
   void handle_contact(const contact& outcome, std::uint64_t round);
+  /// Reports that a search lacks the addresses of a host name, whose first lookup is still pending. A replica that is
+  /// about to create a grid, or to become master without a switchover or a failover, then repeats the search.
+  void handle_slow_lookup(std::uint64_t round) noexcept;
   /// Removes an entry of `known_replicas`, because the replica was retired or its address now belongs to another grid.
   void forget_replica(const replica_info& known, instant now);
   /// This replica's endpoints have changed, or have just become known. The replica announces them immediately.

@@ -45,6 +45,16 @@ bytes machine_book::encode() const {
   return std::move(out).take();
 }
 
+std::multimap<std::string, std::string> former_replicas(const machine_book& book,
+                                                        const std::vector<std::string>& current) {
+  std::multimap<std::string, std::string> out;
+  for (const auto& [name, machine] : book.all()) {
+    if (!machine.replica_host.empty() && std::ranges::count(current, name) == 0)
+      out.emplace(machine.replica_host, name);
+  }
+  return out;
+}
+
 void add_former_program(machine_record& machine, deployed_program program) {
   auto& programs = machine.former_programs;
   std::erase(programs, program);

@@ -21,8 +21,9 @@ struct deployed_program {
 struct machine_record {
   static constexpr std::size_t former_programs_max = 256;
 
-  std::string node_host{};     ///< the host from which its node last connected; empty if unknown or forgotten
-  std::string replica_host{};  ///< the host from which its replica last connected, or empty
+  std::string node_host{};  ///< the host from which its node last connected; empty if unknown or forgotten
+  /// The host from which its replica last connected, or the one that it published when it was forgotten. May be empty.
+  std::string replica_host{};
   bool runs_programs{false};
   /// The machine has presented a certificate with the server role, which allows it to copy the database.
   bool was_server{false};
@@ -53,6 +54,10 @@ class machine_book {
  private:
   std::map<std::string, machine_record> machines_;
 };
+
+/// The names of the machines that once ran a replica and are not among the `current` replicas, by host.
+[[nodiscard]] std::multimap<std::string, std::string> former_replicas(const machine_book& book,
+                                                                      const std::vector<std::string>& current);
 
 /// Notes that a program is no longer deployed on the machine.
 void add_former_program(machine_record& machine, deployed_program program);

@@ -51,8 +51,14 @@ class HostDaemon(Member):
         self._launch([*self.machine.prefix, self.program, *self.words], self.properties, (), None)
         return self
 
-    def muster(self, *words, status=0):
-        return run_on(self.machine, "env", "-u", "MUSTER_ADDR", MUSTER, *words, statuses=(status,))
+    def muster(self, *words, status=0, token=""):
+        return run_on(self.machine, "env", "-u", "MUSTER_ADDR", f"MUSTER_TOKEN={token}", MUSTER, *words,
+                      statuses=(status,))
+
+    @property
+    def token(self):
+        """The first token, if this agent has bootstrapped its grid."""
+        return Path(self.directory, "data/admin-token").read_text().strip()
 
     def roles(self):
         """The roles of the active replicas, by name."""
@@ -95,12 +101,19 @@ class HostsTest(unittest.TestCase):
             "IceGrid.Node.Name": machine.name, "IceGrid.Node.Data": "data", "Ice.Default.Locator": self.locator,
             **properties})
 
-    def add_agent(self, name, *options, authority="ca"):
-        machine = self.add_machine(name)
+    def add_agent(self, name, *options, authority="ca", join=ALL_SERVERS, machine=None):
+        machine = machine or self.add_machine(name)
         role = ["--server"] if "--server" in options else []
         tls = self.grid.certificate(name, "--host", machine.host, *role, authority=authority)
         return HostDaemon(self.grid, machine,
-                          ["agent", "--tls", tls, "--data", "data", "--join", ALL_SERVERS, *options])
+                          ["agent", "--tls", tls, "--data", "data", "--join", join, *options])
+
+    def bootstrap(self, first, *others):
+        """Starts these server agents, and returns once they form one grid."""
+        for server in (first, *others):
+            server.start()
+        self.wait(lambda: first.muster("bootstrap"), "the grid is created")
+        self.wait(lambda: len(first.roles()) == 1 + len(others), "all servers are in it")
 
     def add_application(self, replica, name):
         file = Path(self.grid.directory, f"{name}.xml")

@@ -16,6 +16,7 @@ _network_numbers = itertools.count()
 UNUSED_HARDWARE_ADDRESS = "02:00:00:00:00:01"
 # No host has these, and packets to them get no answer.
 DEAD_ADDRESSES = ("172.30.0.1", "172.30.0.2", "172.30.0.3")
+CONTAINER_ADDRESS = "172.17.0.2"
 
 
 def _ip(*arguments):
@@ -38,6 +39,7 @@ class Namespaces:
         self._subnet = f"10.64.{number}"
         self._ipv6_prefix = f"fd00:64:{number + 1}:"
         self._nodes = {}
+        self._containers = []
         self._isolated = ()
         _ip("link", "add", self._name, "type", "bridge")
         _ip("link", "set", self._name, "up")
@@ -72,9 +74,29 @@ class Namespaces:
                    f"route add 172.16.0.0/12 via {gateway}")
         return node.endpoint
 
-    def add_own_address(self):
+    def put_behind_nat(self, node):
+        """Moves a node without bridges into a container whose ports its host publishes.
+
+        Inside, every container has `CONTAINER_ADDRESS`, and cannot reach its own published ports.
+        """
+        host = self._nodes[node.name][0]
+        self._containers.append(container := f"{host}-container")
+        _ip("netns", "add", container)
+        _configure(host, f"link add inner type veth peer name eth0 netns {container}",
+                   "address add 172.17.0.1/16 dev inner", "link set inner up")
+        _configure(container, f"address add {CONTAINER_ADDRESS}/16 dev eth0", "link set eth0 up", "link set lo up",
+                   "route add default via 172.17.0.1")
+        rules = f"""table ip nat {{
+            chain inbound {{ type nat hook prerouting priority -100; iifname eth0 dnat to {CONTAINER_ADDRESS}; }}
+            chain outbound {{ type nat hook postrouting priority 100; oifname eth0 masquerade; }}
+        }}"""
+        subprocess.run([*node.prefix, "sh", "-c", "echo 1 >/proc/sys/net/ipv4/ip_forward && nft -f -"], input=rules,
+                       text=True, timeout=60, check=True)
+        node.prefix = ["ip", "netns", "exec", container]
+
+    def add_own_address(self, number=254):
         """Returns a new address at which the hosts reach the test's own namespace."""
-        address = f"{self._subnet}.254"
+        address = f"{self._subnet}.{number}"
         _ip("link", "set", self._name, "address", "02:00:00:00:00:fe")  # otherwise it changes with each new host
         _ip("address", "add", f"{address}/24", "dev", self._name)
         return address
@@ -112,6 +134,8 @@ class Namespaces:
         return self
 
     def __exit__(self, *_):
+        for container in self._containers:
+            _ip("netns", "delete", container)
         for namespace, interface in self._nodes.values():
             _ip("link", "delete", interface)
             _ip("netns", "delete", namespace)

@@ -17,6 +17,7 @@
 
 #include "muster/grid/daemon/http/http_connection.hpp"
 #include "muster/grid/daemon/http/loop_inbox.hpp"
+#include "muster/os/name_resolver.hpp"
 
 namespace muster::os {
 namespace {
@@ -89,16 +90,10 @@ result<void> copy_certificate(SSL_CTX* from, SSL_CTX* to) {
   return fail(errc::invalid_argument, "cannot serve HTTPS: TLS needs a certificate with its key");
 }
 
-result<tcp::endpoint> resolve(asio::io_context& context, const http_options& options) {
-  error_code ec;
-  tcp::resolver resolver{context};
-  const auto endpoints = resolver.resolve(options.host, std::to_string(options.port),
-                                          tcp::resolver::passive | tcp::resolver::numeric_service, ec);
-  if (ec || endpoints.empty()) {
-    return fail(errc::unavailable, "http {}:{}: the host name cannot be resolved ({})", options.host, options.port,
-                ec.message());
-  }
-  return endpoints.begin()->endpoint();
+result<tcp::endpoint> resolve(const http_options& options) {
+  const auto hosts = addresses_of(options.host);
+  if (!hosts) return fail(errc::unavailable, "http {}:{}: {}", options.host, options.port, hosts.error().message);
+  return tcp::endpoint{asio::ip::make_address(hosts->front()), options.port};
 }
 
 }  // namespace
@@ -127,7 +122,7 @@ class http_server::loop {
       auto& tls = pool_.tls.emplace(asio::ssl::context::tls_server);
       if (auto copied = copy_certificate(options.certificate, tls.native_handle()); !copied) return copied;
     }
-    const auto endpoint = resolve(context_, options);
+    const auto endpoint = resolve(options);
     if (!endpoint) return fail(endpoint.error());
     error_code ec;
     auto* inherited = std::exchange(options.inherited, nullptr);

@@ -15,9 +15,9 @@
 #include "muster/base/duration_text.hpp"
 #include "muster/base/trim.hpp"
 #include "muster/curl/event_loop.hpp"
-#include "muster/grid/daemon/http/host_lookups.hpp"
 #include "muster/os/clock.hpp"
 #include "muster/os/file.hpp"
+#include "muster/os/name_resolver.hpp"
 #include "muster/os/thread_start.hpp"
 
 namespace muster::os {
@@ -71,11 +71,18 @@ class check_attempt : public std::enable_shared_from_this<check_attempt> {
                 std::function<void(const result<port_answer>&)> done)
       : loop_{loop}, authorities_{authorities}, check_{std::move(check)}, done_{std::move(done)} {}
 
-  void start(host_lookups& lookups) {
+  void start(name_resolver& resolver) {
     timer_ = loop_.call_at(deadline_, [self = shared_from_this()] { self->finish(self->timeout_text()); });
-    lookups.resolve(host_, [weak = weak_from_this()](const host_lookups::addresses& found) {
-      if (const auto self = weak.lock()) found ? self->connect(*found) : self->fail_lookup(found.error());
-    });
+    if (is_numeric_host(host_)) return connect({host_});
+    if (host_ == "localhost") return connect({"::1", "127.0.0.1"});
+    // A check never uses a name's last addresses, because another host might pass it there.
+    const auto on_done = [weak = weak_from_this(), post = loop_.poster()](const auto& found) {
+      post([weak, found] {
+        if (const auto self = weak.lock()) found ? self->connect(*found) : self->fail_lookup(found.error());
+      });
+    };
+    if (!resolver.look_up(host_, on_done))
+      fail_lookup({errc::limit_exceeded, "no thread is left to resolve the host name"});
   }
 
  private:
@@ -275,8 +282,8 @@ class check_attempt : public std::enable_shared_from_this<check_attempt> {
 struct port_checker::loop {
   system_authorities authorities;
   curl::event_loop events;
-  const host_lookups::poster post{events.poster()};
-  host_lookups lookups{post};
+  const std::function<void(std::function<void()>)> post{events.poster()};
+  name_resolver resolver;
   std::thread thread;
 };
 
@@ -303,7 +310,7 @@ void port_checker::run(port_check check, std::function<void(const result<void>&)
 
 void port_checker::ask(port_check check, std::function<void(const result<port_answer>&)> done) {
   loop_->post([&own = *loop_, check = std::move(check), done = std::move(done)] {
-    std::make_shared<check_attempt>(own.events, own.authorities, check, done)->start(own.lookups);
+    std::make_shared<check_attempt>(own.events, own.authorities, check, done)->start(own.resolver);
   });
 }
 

@@ -102,7 +102,7 @@ registry::replica_endpoints registry_host::endpoints() const {
   out.published.internal = published_endpoints(internal_);
   out.published.has_user_account_mapper = options_.user_accounts.has_value();
   const std::lock_guard lock{mutex_};
-  out.published.client = published_endpoints(client_);
+  out.published.client = published_endpoints(client_ ? client_ : founding_);
   out.published.server = published_endpoints(server_);
   out.published.session_manager = published_endpoints(session_manager_);
   out.published.admin_session_manager = published_endpoints(admin_session_manager_);
@@ -152,18 +152,24 @@ void registry_host::on_serving() {
 }
 
 void registry_host::on_awaits_founding(bool awaits) {
-  background_.post([this, awaits] { awaits ? open_for_founding() : destroy(std::exchange(founding_, nullptr)); });
+  background_.post([this, awaits] { awaits ? open_for_founding() : destroy(replace_founding(nullptr)); });
+}
+
+Ice::ObjectAdapterPtr registry_host::replace_founding(Ice::ObjectAdapterPtr adapter) {
+  const std::lock_guard lock{mutex_};
+  return std::exchange(founding_, std::move(adapter));
 }
 
 void registry_host::open_for_founding() {
   auto adapter = make_adapter(adapter_name("Client"), /*is_enabled=*/true);
   if (!adapter) return on_exit_required(adapter.error().message);
-  founding_ = *std::move(adapter);
+  replace_founding(*std::move(adapter));
   const auto& settings = options_.settings;
   try {
     const Ice::Identity replica{"MusterReplica", settings.instance_name};
     founding_->add(std::make_shared<founding_servant>(settings.replica_name, replica, internal_),
                    {"Locator", settings.instance_name});
+    service_->set_endpoints(endpoints());  // a bootstrap needs to know at which addresses each server is listed
     founding_->activate();
   } catch (const Ice::Exception&) {
     exit_unless_closed();

@@ -121,6 +121,7 @@ class registry_host final : public registry::listener {
 
   [[nodiscard]] result<void> make_internal_adapter();
   void open_for_founding();
+  Ice::ObjectAdapterPtr replace_founding(Ice::ObjectAdapterPtr adapter);
   void open();
   void activate_adapters();
   /// Makes the process exit, unless the current exception was only caused by a shutdown. Call this in a `catch` block.

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include <Muster/Replica.h>
+
 #include "muster/grid/ice/peers/peer_connector.hpp"
 #include "muster/grid/node/protocol/message_codec.hpp"
 #include "muster/ice/base/certificate_name.hpp"
@@ -15,6 +17,16 @@ constexpr int link_timeout_ms = 10'000;
 /// The timeout for connecting to a replica. It is shorter than the node's handshake timeout, so that it expires first
 /// and the log shows why each address failed.
 constexpr duration link_connect_timeout = std::chrono::milliseconds{4500};
+
+/// Ignores failures, because older replicas lack the operation, and the answer only serves a warning.
+void ask_for_caller_address(const peer_contact& peer, const std::function<void(const std::string&)>& done) {
+  const auto replica = peer.proxy->ice_identity({"MusterReplica", peer.proxy->ice_getIdentity().category});
+  try {
+    Ice::uncheckedCast<Muster::ReplicaPrx>(replica)->getCallerAddressAsync(done, [](const std::exception_ptr&) {});
+  } catch (const Ice::LocalException&) {
+    // The connection has closed already.
+  }
+}
 
 }  // namespace
 
@@ -52,7 +64,9 @@ void replica_connector::open(const grid_node::new_link& request) {
   const peer_request session{
       .proxy = replica, .timeout = link_connect_timeout, .question = ask_for_internal_endpoints, .is_exclusive = true};
   peer_connector::of(communicator_)->connect(session, [this, link](const peer_outcome& outcome) {
-    outcome ? handle_connected(link, outcome->connection) : handlers_.closed(link, outcome.error().text());
+    if (!outcome) return handlers_.closed(link, outcome.error().text());
+    handle_connected(link, outcome->connection);
+    if (handlers_.seen_as) ask_for_caller_address(*outcome, handlers_.seen_as);
   });
 }
 

@@ -22,6 +22,8 @@ class replica_connector {
     std::function<void(link_id)> connected;
     std::function<void(link_id, node_protocol::to_node)> received;
     std::function<void(link_id, std::string reason)> closed;
+    /// Optional. Gets this machine's address as a replica sees it, for each new link.
+    std::function<void(const std::string&)> seen_as{};
   };
 
   struct options {

@@ -55,7 +55,8 @@ void address_race::start() {
   // Add the peer's key to the connection id, so that two peers that list the same address do not share a connection.
   request_.proxy = request_.proxy->ice_connectionId(request_.proxy->ice_getConnectionId() + key_);
   for (const auto& endpoint : endpoints_) {
-    ports_.resolver.resolve(endpoint, deadline_, std::bind_front(&address_race::add, shared_from_this()));
+    ports_.resolver.resolve(endpoint, deadline_, std::bind_front(&address_race::add, shared_from_this()),
+                            request_.on_slow_lookup);
   }
 }
 
@@ -152,6 +153,7 @@ void address_race::finish(const peer_outcome& outcome) {
   ports_.strand.cancel(timer_);
   request_.question = nullptr;
   request_.on_rejection = nullptr;
+  request_.on_slow_lookup = nullptr;
   std::exchange(done_, nullptr)(outcome);
 }
 

@@ -8,33 +8,39 @@
 namespace muster::ice {
 namespace {
 
-/// How long to wait for a DNS lookup before using the cached result. A late result is cached for the next caller.
-constexpr duration lookup_patience = std::chrono::milliseconds{100};
-constexpr std::size_t remembered_names_max = 1024;
-
 bool is_ipv6_host(const std::string& host) { return host.find(':') != std::string::npos; }
 
 }  // namespace
 
 endpoint_resolver::endpoint_resolver(Ice::CommunicatorPtr communicator, std::shared_ptr<os::strand> strand)
-    : communicator_{std::move(communicator)},
-      properties_{communicator_->getProperties()},
-      strand_{std::move(strand)},
-      lookups_{[target = strand_](std::function<void()> job) { target->post(std::move(job)); }} {}
+    : communicator_{std::move(communicator)}, properties_{communicator_->getProperties()}, strand_{std::move(strand)} {}
 
-void endpoint_resolver::resolve(const Ice::EndpointPtr& endpoint, instant deadline, addresses_handler done) {
+void endpoint_resolver::resolve(const Ice::EndpointPtr& endpoint, instant deadline, addresses_handler done,
+                                slow_lookup_handler on_slow) {
   const auto listed = address_of(endpoint);
+  if (const auto own = shortcuts_.find({listed.host, listed.port}); own != shortcuts_.end()) {
+    return done(expand(listed, {os::resolution::outcome::found, {own->second}}));
+  }
   if (!needs_lookup(listed)) return done({listed});
-  const auto finish = [this, listed, waiter = std::make_shared<addresses_handler>(std::move(done))] {
-    if (*waiter) std::exchange(*waiter, nullptr)(last_addresses_of(listed));
-  };
-  if (last_hosts_.contains(listed.host)) deadline = std::min(deadline, strand_->now() + lookup_patience);
-  const auto timer = strand_->at(deadline, finish);
-  lookups_.resolve(listed.host, [this, name = listed.host, finish, timer](const os::host_lookups::addresses& found) {
-    strand_->cancel(timer);
-    if (found) remember(name, *found);
-    finish();
+  // Only the timer owns `done`, because it must not be destroyed on the lookup's thread.
+  const auto waiter = std::make_shared<addresses_handler>(std::move(done));
+  const auto timer = strand_->at(deadline, [this, listed, waiter] { (*waiter)(expand(listed, /*found=*/{})); });
+  const auto slow_at = std::min(strand_->now() + os::name_resolver::refresh_timeout, deadline);
+  const auto slow_timer = strand_->at(slow_at, [name = listed.host, on_slow = std::move(on_slow)] {
+    if (on_slow && os::is_first_lookup_pending(name)) on_slow(name);
   });
+  const auto finish = [=, this, weak = std::weak_ptr{waiter}](const os::resolution& found) {
+    const auto waiting = weak.lock();
+    strand_->cancel(slow_timer);
+    if (strand_->cancel(timer)) (*waiting)(expand(listed, found));
+  };
+  names_.resolve(listed.host, [strand = strand_, finish](const os::resolution& found) {
+    strand->post(std::bind_front(finish, found));
+  });
+}
+
+void endpoint_resolver::add_shortcut(const std::string& published_host, const peer_address& listening) {
+  shortcuts_[{published_host, listening.port}] = listening.host;
 }
 
 bool endpoint_resolver::needs_lookup(const peer_address& listed) const {
@@ -46,26 +52,23 @@ bool endpoint_resolver::needs_lookup(const peer_address& listed) const {
          properties_->getProperty("Ice.HTTPProxyHost").empty();
 }
 
-void endpoint_resolver::remember(const std::string& name, std::vector<std::string> hosts) {
+std::vector<peer_address> endpoint_resolver::expand(const peer_address& listed, os::resolution found) const {
+  // Use the last addresses even if the name no longer exists, so that a deleted record separates no running machines.
+  auto& hosts = found.addresses;
   std::erase_if(hosts, [this](const std::string& host) {
     return properties_->getPropertyAsIntWithDefault(is_ipv6_host(host) ? "Ice.IPv6" : "Ice.IPv4", 1) <= 0;
   });
   const bool prefers_ipv6 = properties_->getPropertyAsInt("Ice.PreferIPv6Address") > 0;
   std::stable_partition(hosts.begin(), hosts.end(),
                         [=](const std::string& host) { return is_ipv6_host(host) == prefers_ipv6; });
-  if (last_hosts_.size() >= remembered_names_max) last_hosts_.clear();
-  last_hosts_[name] = std::move(hosts);
-}
-
-std::vector<peer_address> endpoint_resolver::last_addresses_of(const peer_address& listed) const {
   std::vector<peer_address> out;
-  // Skip the cache during a shutdown. Building an endpoint needs Ice's endpoint parsers, which Ice destroys before
+  // Skip the addresses during a shutdown. Building an endpoint needs Ice's endpoint parsers, which Ice destroys before
   // plug-ins such as this connector.
-  if (const auto found = last_hosts_.find(listed.host); found != last_hosts_.end() && !communicator_->isShutdown()) {
+  if (!communicator_->isShutdown()) {
     try {
-      for (const auto& host : found->second) {
-        out.push_back(
-            {listed.listed, listed.host, host, listed.port, with_host(*communicator_, listed.endpoint, host)});
+      for (const auto& host : hosts) {
+        out.push_back({listed.listed, listed.host, host, listed.port, with_host(*communicator_, listed.endpoint, host),
+                       found.is_remembered()});
       }
     } catch (const Ice::LocalException&) {
       out.clear();  // The communicator is being destroyed, so report the name as unresolved.

@@ -4,16 +4,17 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
-#include "muster/grid/daemon/http/host_lookups.hpp"
-#include "muster/grid/ice/peers/peer_address.hpp"
+#include "muster/grid/ice/peers/peer_request.hpp"
+#include "muster/os/name_resolver.hpp"
 #include "muster/os/strand.hpp"
 
 namespace muster::ice {
 
 /// Resolves an endpoint's host name to addresses, with a new DNS lookup each time. If DNS fails or is slow, the last
-/// result is used, so that a DNS outage does not make running peers unreachable. Use this class only on the strand.
+/// addresses are used, so that a DNS outage does not make running peers unreachable. Use this class only on the strand.
 class endpoint_resolver {
  public:
   using addresses_handler = std::function<void(const std::vector<peer_address>&)>;
@@ -21,19 +22,20 @@ class endpoint_resolver {
   endpoint_resolver(Ice::CommunicatorPtr communicator, std::shared_ptr<os::strand> strand);
 
   /// Resolves `endpoint` and calls `done` once, no later than `deadline` and possibly before this function returns. If
-  /// the name has no address, `done` gets one entry whose `is_unresolved` is true.
-  void resolve(const Ice::EndpointPtr& endpoint, instant deadline, addresses_handler done);
+  /// the name has no address, `done` gets one entry whose `is_unresolved` is true. `on_slow` may be empty.
+  void resolve(const Ice::EndpointPtr& endpoint, instant deadline, addresses_handler done, slow_lookup_handler on_slow);
+  /// From now on, `resolve` replaces `published_host` with the host of `listening`, in endpoints with that port.
+  void add_shortcut(const std::string& published_host, const peer_address& listening);
 
  private:
   [[nodiscard]] bool needs_lookup(const peer_address& listed) const;
-  void remember(const std::string& name, std::vector<std::string> hosts);
-  [[nodiscard]] std::vector<peer_address> last_addresses_of(const peer_address& listed) const;
+  [[nodiscard]] std::vector<peer_address> expand(const peer_address& listed, os::resolution found) const;
 
   const Ice::CommunicatorPtr communicator_;
   const Ice::PropertiesPtr properties_;
   const std::shared_ptr<os::strand> strand_;
-  os::host_lookups lookups_;
-  std::map<std::string, std::vector<std::string>> last_hosts_;  ///< the last DNS result for each host name
+  os::name_resolver names_;
+  std::map<std::pair<std::string, int>, std::string> shortcuts_;
 };
 
 }  // namespace muster::ice

@@ -19,6 +19,7 @@ struct peer_address {
   /// The endpoint to connect to, with `host` as its host. Null if Ice must locate the object itself, for example
   /// because it is in this process.
   Ice::EndpointPtr endpoint{};
+  bool is_remembered{false};  ///< DNS has not confirmed `host`, which is one of the name's last addresses
 
   [[nodiscard]] bool is_unresolved() const noexcept { return host.empty() && !name.empty(); }
   [[nodiscard]] bool is_secure() const { return endpoint && endpoint->getInfo()->secure(); }

@@ -47,9 +47,15 @@ void peer_connector::connect(peer_request request, std::function<void(const peer
 }
 
 void peer_connector::resolve(Ice::EndpointPtr endpoint, duration timeout,
-                             std::function<void(const std::vector<peer_address>&)> done) {
-  strand_->post([this, endpoint = std::move(endpoint), timeout, done = std::move(done)] {
-    parts_->resolver.resolve(endpoint, strand_->now() + timeout, done);
+                             std::function<void(const std::vector<peer_address>&)> done, slow_lookup_handler on_slow) {
+  strand_->post([this, endpoint = std::move(endpoint), timeout, done = std::move(done), on_slow = std::move(on_slow)] {
+    parts_->resolver.resolve(endpoint, strand_->now() + timeout, done, on_slow);
+  });
+}
+
+void peer_connector::add_shortcut(std::string published_host, peer_address listening) {
+  strand_->post([this, host = std::move(published_host), listening = std::move(listening)] {
+    parts_->resolver.add_shortcut(host, listening);
   });
 }
 

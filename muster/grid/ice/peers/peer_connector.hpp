@@ -38,7 +38,11 @@ class peer_connector final : public Ice::Plugin {
   /// peer answers counts as failed. Without a `question`, any peer is accepted.
   void connect(peer_request request, std::function<void(const peer_outcome&)> done);
   /// Resolves the endpoint's host name, and passes the addresses to `done`; see `endpoint_resolver`.
-  void resolve(Ice::EndpointPtr endpoint, duration timeout, std::function<void(const std::vector<peer_address>&)> done);
+  void resolve(Ice::EndpointPtr endpoint, duration timeout, std::function<void(const std::vector<peer_address>&)> done,
+               slow_lookup_handler on_slow = {});
+  /// Makes connections to `published_host` go to the `listening` address of this process instead, if the ports match.
+  /// A machine behind NAT often cannot reach its own public address.
+  void add_shortcut(std::string published_host, peer_address listening);
   /// Connects to `address`, ignoring the endpoints of `request.proxy`, and then identifies the peer by calling
   /// `request.question`.
   void ask(peer_address address, peer_request request, std::function<void(const attempt_outcome&)> done);

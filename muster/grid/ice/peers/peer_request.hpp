@@ -27,6 +27,8 @@ struct peer_contact {
 
 using proxy_handler = std::function<void(const std::shared_ptr<Ice::ObjectPrx>&)>;
 using exception_handler = std::function<void(const std::exception_ptr&)>;
+/// Gets a host name whose first lookup is slow, so that no address is known for it yet.
+using slow_lookup_handler = std::function<void(const std::string&)>;
 /// A remote call that identifies the peer at the other end of a connection. Its result is a proxy with the endpoints
 /// that the peer publishes.
 using identity_query = std::function<void(const peer_contact&, const proxy_handler&, const exception_handler&)>;
@@ -81,6 +83,7 @@ struct peer_request {
   /// Called immediately for a TLS rejection, while the attempts at other addresses continue. A rejection at one of this
   /// machine's own addresses is reported only if the peer has no address elsewhere.
   std::function<void(const failed_attempt&)> on_rejection{};
+  slow_lookup_handler on_slow_lookup{};
 };
 
 using attempt_outcome = tl::expected<peer_contact, failed_attempt>;

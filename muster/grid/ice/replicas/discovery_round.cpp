@@ -18,12 +18,12 @@ event passed_over() { return event{severity::warning, "replica_passed_over"}; }
 }  // namespace
 
 replica_transport::discovery_round::discovery_round(std::shared_ptr<replica_transport> transport,
-                                                    replication::describe question)
+                                                    replication::discover request)
     : transport_{std::move(transport)},
-      question_{std::move(question)},
+      request_{std::move(request)},
       timeout_{transport_->options_.discovery_timeout},
       timeout_ms_{static_cast<int>(timeout_.count())} {
-  ledger_.handle_description(search_ledger::own_key, client_hosts_of(question_.from));
+  ledger_.handle_description(search_ledger::own_key);
   ledger_.handle_machine(search_ledger::own_key, own_addresses());
 }
 
@@ -40,6 +40,11 @@ replica_transport::discovery_round::~discovery_round() {
       log_once(event{severity::warning, "replica_unreachable"}, failure.address,
                failure.cause + "; check that a replica is running at this address and accepts this one");
     }
+  }
+  for (const auto& contact : ledger_.contacts()) {
+    if (contact.outcome != replication::reach::forwarded) continue;
+    log_once(event{severity::warning, "behind_nat"}, contact.peer,
+             "a server agent answers here, but does not have this address; if it is behind NAT, give it --advertise");
   }
   const std::lock_guard lock{transport_->mutex_};
   // During an outage, remember the failures of earlier rounds too. The error for a host that is switched off alternates
@@ -91,8 +96,9 @@ void replica_transport::discovery_round::complete() {
 
 // --- Locators ---
 
-void replica_transport::discovery_round::start(const std::vector<replication::replica_info>& known_replicas) {
-  for (const auto& known : known_replicas) ask_known_replica(known);
+void replica_transport::discovery_round::start() {
+  note_advertised(search_ledger::own_key, question_.from);
+  for (const auto& known : request_.known_replicas) ask_known_replica(known);
   try {
     ask_default_locator();
   } catch (const Ice::LocalException& exception) {
@@ -145,16 +151,34 @@ void replica_transport::discovery_round::ask_locator(const proxy& locator, sourc
     // A replica on another machine may list an address that this machine has too, such as Docker's 172.17.0.1. Do not
     // attribute an answer from that address to that replica.
     const trail way_there = is_elsewhere && is_own(endpoint) ? trail{} : way;
-    await<std::vector<peer_address>>(
-        [&](const auto& done, const auto&) { transport_->connector_->resolve(endpoint, timeout_, done); },
-        [this, target, origin, way_there](const std::vector<peer_address>& addresses) {
-          for (const auto& address : addresses) ask_locator_at(address, target, origin, way_there);
-        });
+    resolve(endpoint, [this, target, origin, way_there](const std::vector<peer_address>& addresses) {
+      for (const auto& address : addresses) ask_locator_at(address, target, origin, way_there);
+    });
   }
 }
 
+void replica_transport::discovery_round::resolve(const Ice::EndpointPtr& endpoint,
+                                                 std::function<void(const std::vector<peer_address>&)> use) {
+  const auto on_slow = std::bind_front(&discovery_round::handle_slow_lookup, shared_from_this());
+  await<std::vector<peer_address>>(
+      [&](const auto& done, const auto&) { transport_->connector_->resolve(endpoint, timeout_, done, on_slow); },
+      std::move(use));
+}
+
+void replica_transport::discovery_round::handle_slow_lookup(const std::string& name) {
+  transport_->service().handle_slow_lookup(question_.round);
+  log_once(event{severity::warning, "name_lookup_pending"}, name,
+           "the name servers are slow, so this replica waits up to 30 s for this name before it creates a grid or "
+           "becomes the master, except in a switchover or an automatic failover; check /etc/resolv.conf");
+}
+
 void replica_transport::discovery_round::ask_locator_at(const peer_address& address, const proxy& locator,
-                                                        source origin, const trail& way) {
+                                                        source origin, trail way) {
+  // Any grid may have taken one of a name's last addresses, so the configuration does not vouch for it.
+  if (address.is_remembered) way.is_configured = false;
+  for (const auto& [host, name] : request_.forgotten_replicas) {
+    if (way.is_listed && (host == address.host || host == address.name)) way.forgotten.push_back(name);
+  }
   std::optional<std::size_t> number;
   update([&] { number = ledger_.add_locator(address, origin == source::configured, way); });
   if (!number) return;
@@ -238,6 +262,7 @@ void replica_transport::discovery_round::connect(const pending_question& questio
       report_rejections();
     });
   };
+  request.on_slow_lookup = std::bind_front(&discovery_round::handle_slow_lookup, shared_from_this());
   transport_->connector_->connect(std::move(request), [this, question](const peer_outcome& outcome) {
     outcome ? send_question(question, *outcome) : give_up(question.key, outcome.error());
   });
@@ -282,11 +307,11 @@ void replica_transport::discovery_round::handle_answer(const pending_question& a
                                                        const replication::description& answer) {
   using replication::answer_verdict;
   const auto& sender = answer.from;
-  const auto client_hosts = client_hosts_of(sender);
+  note_advertised(asked.key, sender);
   auto verdict = answer_verdict::counts;
   update([&] {
     verdict = judge_answer(question_.from, sender, ledger_.trail_of(asked.key), transport_->options_.keeps_role);
-    ledger_.handle_description(asked.key, client_hosts);
+    ledger_.handle_description(asked.key);
     if (verdict == answer_verdict::stranger) ledger_.handle_stranger(asked.key, sender.history.database);
     if (verdict != answer_verdict::counts) return;
     has_found_master_ |= is_serving_master(sender);
@@ -318,11 +343,23 @@ std::shared_ptr<Ice::ObjectPrx> replica_transport::discovery_round::decode(
   return encoded.is_null() ? nullptr : to_proxy(transport_->communicator_, encoded.content()).value_or(nullptr);
 }
 
-std::set<std::string> replica_transport::discovery_round::client_hosts_of(
-    const replication::self_description& replica) const {
+void replica_transport::discovery_round::note_advertised(const std::string& key,
+                                                         const replication::self_description& replica) {
   const auto endpoints = registry::decode_replica_endpoints(replica.endpoints);
-  const auto client = endpoints ? decode(endpoints->published.client) : nullptr;
-  return client ? hosts_of(*client) : std::set<std::string>{};
+  if (!endpoints) return;
+  // An empty replica has published only its internal endpoints if it has just started, or runs a release before 0.9.0.
+  const bool has_port = !endpoints->published.client.is_null();
+  const auto published = decode(has_port ? endpoints->published.client : endpoints->published.internal);
+  const auto note = [this, key, has_port](const std::vector<peer_address>& addresses) {
+    update([&] {
+      for (const auto& one : addresses) ledger_.handle_advertised(key, one.host, has_port ? one.port : 0);
+    });
+  };
+  for (const auto& endpoint : published ? published->ice_getEndpoints() : Ice::EndpointSeq{}) {
+    note({address_of(endpoint)});
+    // Only a replica that may create a grid needs to know which addresses a published name stands for.
+    if (!question_.from.history.has_database()) resolve(endpoint, note);
+  }
 }
 
 std::shared_ptr<Ice::ObjectPrx> replica_transport::discovery_round::apply_tls_requirement(const proxy& other,
@@ -348,13 +385,13 @@ void replica_transport::discovery_round::forget_strangers() {
   for (const auto& [key, database] : ledger_.strangers()) {
     const trail& way = ledger_.trail_of(key);
     for (const auto& replica : way.recorded) {
-      if (!way.is_configured) transport_->service().forget_replica(replica);
+      const bool is_kept = way.is_configured || way.is_listed;
+      if (!is_kept) transport_->service().forget_replica(replica);
       log_once(
           passed_over(), fmt::format("replica '{}'", replica.name),
           fmt::format("a registry with the unrelated database {} now answers at that replica's address{}", database,
-                      way.is_configured
-                          ? "; unless that replica has lost its data, remove the address from Ice.Default.Locator"
-                          : ", so this replica forgets that address"));
+                      is_kept ? "; unless that replica has lost its data, remove the address from Ice.Default.Locator"
+                              : ", so this replica forgets that address"));
     }
   }
 }

@@ -17,12 +17,12 @@ namespace muster::ice {
 /// at the latest in its destructor. It is thread-safe, but callers must not hold the transport's mutex.
 class replica_transport::discovery_round : public std::enable_shared_from_this<discovery_round> {
  public:
-  discovery_round(std::shared_ptr<replica_transport> transport, replication::describe question);
+  discovery_round(std::shared_ptr<replica_transport> transport, replication::discover request);
   discovery_round(const discovery_round&) = delete;
   discovery_round& operator=(const discovery_round&) = delete;
   ~discovery_round();
 
-  void start(const std::vector<replication::replica_info>& known_replicas);
+  void start();
 
   /// Passes a replica's answer to the service, unless `replication::judge_answer` rejects it because it comes from
   /// another grid. At the end of the round, `forget_strangers` forgets the recorded replicas whose addresses led to
@@ -57,7 +57,10 @@ class replica_transport::discovery_round : public std::enable_shared_from_this<d
   /// itself. Unless `origin` is `reported`, also gets the other locators that `locator` knows, and asks them in the
   /// same way. So the search finds the master through any running replica, even through a slave.
   void ask_locator(const proxy& locator, source origin, const trail& way);
-  void ask_locator_at(const peer_address& address, const proxy& locator, source origin, const trail& way);
+  /// Resolves the endpoint's host name, and keeps the round from completing meanwhile.
+  void resolve(const Ice::EndpointPtr& endpoint, std::function<void(const std::vector<peer_address>&)> use);
+  void handle_slow_lookup(const std::string& name);
+  void ask_locator_at(const peer_address& address, const proxy& locator, source origin, trail way);
   void handle_locator(std::size_t number, source origin, const trail& way, const attempt_outcome& outcome);
   /// Asks the replica at these endpoints to describe itself, at most once a round. Returns the replica's key in
   /// `ledger_`.
@@ -78,7 +81,8 @@ class replica_transport::discovery_round : public std::enable_shared_from_this<d
   void complete();
 
   [[nodiscard]] proxy decode(const catalog::encoded_proxy& encoded) const;
-  [[nodiscard]] std::set<std::string> client_hosts_of(const replication::self_description& replica) const;
+  /// Records the published client endpoints of the replica with this key.
+  void note_advertised(const std::string& key, const replication::self_description& replica);
   /// Returns `other` without its insecure endpoints if all internal endpoints of this replica use TLS. Otherwise
   /// returns `other` unchanged.
   [[nodiscard]] proxy apply_tls_requirement(const proxy& other, source origin);
@@ -90,12 +94,13 @@ class replica_transport::discovery_round : public std::enable_shared_from_this<d
   void log_once(event entry, const std::string& subject, const std::string& reason);
 
   const std::shared_ptr<replica_transport> transport_;
-  const replication::describe question_;
+  const replication::discover request_;
+  const replication::describe& question_{request_.question};
   const std::chrono::milliseconds timeout_;
   const int timeout_ms_;
 
   std::mutex mutex_;
-  search_ledger ledger_;
+  search_ledger ledger_{transport_->options_.can_bootstrap && !question_.from.history.has_database()};
   std::size_t awaited_{1};  ///< the number of pending requests sent by `await`, plus one until `start` returns
   bool is_complete_{false};
   bool has_found_master_{false};

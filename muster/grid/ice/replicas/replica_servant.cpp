@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "muster/config/ip_network.hpp"
 #include "muster/grid/ice/peers/peer_address.hpp"
 #include "muster/grid/ice/replicas/forwarded_registration.hpp"
 #include "muster/grid/ice/replicas/replica_transport.hpp"
@@ -97,6 +98,11 @@ void replica_servant::getAddressesAsync(std::function<void(const Muster::Address
   const bool may_know = !requires_roles(*current.adapter->getCommunicator()) ||
                         (current.con && check_role(current.con, peer_kind::replica, /*claimed_name=*/std::nullopt));
   response(may_know ? own_addresses() : Muster::AddressSeq{});
+}
+
+void replica_servant::getCallerAddressAsync(std::function<void(const std::string&)> response,
+                                            std::function<void(std::exception_ptr)>, const Ice::Current& current) {
+  response(config::without_port(remote_address(current.con)));
 }
 
 }  // namespace muster::ice

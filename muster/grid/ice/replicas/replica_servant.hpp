@@ -33,6 +33,8 @@ class replica_servant final : public Muster::Replica {
                      const Ice::Current& current) override;
   void getProxyAsync(std::function<void(const std::shared_ptr<Ice::ObjectPrx>&)> response,
                      std::function<void(std::exception_ptr)> exception, const Ice::Current& current) override;
+  void getCallerAddressAsync(std::function<void(const std::string&)> response,
+                             std::function<void(std::exception_ptr)> exception, const Ice::Current& current) override;
   void getAddressesAsync(std::function<void(const Muster::AddressSeq&)> response,
                          std::function<void(std::exception_ptr)> exception, const Ice::Current& current) override;
 

@@ -112,7 +112,7 @@ void replica_transport::discover(replication::discover request) {
     current_round_ = request.question.round;
     dropped.swap(pending_questions_);
   }
-  std::make_shared<discovery_round>(shared_from_this(), std::move(request.question))->start(request.known_replicas);
+  std::make_shared<discovery_round>(shared_from_this(), std::move(request))->start();
 }
 
 bool replica_transport::is_current(std::uint64_t round) const {

@@ -40,6 +40,7 @@ struct replica_transport_options {
   /// Whether a replica restarts in its last role rather than its configured one. Assumed to be the same on all
   /// replicas.
   bool keeps_role{false};
+  bool can_bootstrap{false};  ///< `muster bootstrap` applies to this replica, which has no arbiter
 };
 
 /// Exchanges messages with other replicas over Ice (`Muster::Replica`), for the replication core.

@@ -33,6 +33,7 @@ bool search_ledger::add_replica(const std::string& key, const trail& way) {
   trail& known = found->second.way;
   const bool is_newly_configured = way.is_configured && !std::exchange(known.is_configured, true);
   known.is_listed |= way.is_listed;
+  known.forgotten.insert(known.forgotten.end(), way.forgotten.begin(), way.forgotten.end());
   for (const auto& replica : way.recorded) {
     if (std::ranges::count(known.recorded, replica) == 0) known.recorded.push_back(replica);
   }
@@ -41,13 +42,14 @@ bool search_ledger::add_replica(const std::string& key, const trail& way) {
   return must_ask;
 }
 
-void search_ledger::handle_description(const std::string& key, std::set<std::string> client_hosts) {
-  replicas_[key].state = progress::answered;
-  replicas_[key].client_hosts = std::move(client_hosts);
+void search_ledger::handle_description(const std::string& key) { replicas_[key].state = progress::answered; }
+
+void search_ledger::handle_advertised(const std::string& key, const std::string& host, int port) {
+  if (!host.empty()) replicas_.at(key).claims.advertised.emplace(host, port);
 }
 
 void search_ledger::handle_machine(const std::string& key, const std::vector<std::string>& addresses) {
-  replicas_.at(key).machine_hosts = {addresses.begin(), addresses.end()};
+  replicas_.at(key).claims.owned = {addresses.begin(), addresses.end()};
 }
 
 void search_ledger::handle_replica_failure(const std::string& key, failure cause) {
@@ -66,20 +68,30 @@ bool search_ledger::is_alias(const locator_entry& silent) const {
     if (!other.replica || other.address.port != address.port || other.address.host == address.host) return false;
     const auto found = replicas_.find(*other.replica);
     if (found == replicas_.end() || found->second.state != progress::answered) return false;
-    // Debian maps a machine's own name to 127.0.1.1, so treat that address as another address of this replica. Do not
-    // do that if this replica has reached itself only on loopback, because it may well have been meant to join other
-    // replicas.
-    if (*other.replica == own_key && !address.name.empty() && address.host == "127.0.1.1") {
-      return !other.address.host.starts_with("127.");
-    }
-    // Two separately configured endpoints count as two replicas, even if they are on one machine.
+    // Wait for an address that is configured separately or has the same IP version, because a second replica on that
+    // machine may still answer there.
+    const auto& claims = found->second.claims;
     const bool has_same_name = other.address.listed == address.listed;
-    if (found->second.client_hosts.contains(address.host)) return has_same_name || !silent.way.is_listed;
-    // While a request to an address of the same IP version is pending, do not attribute that address to the replica
-    // that has answered. A second replica on that machine may still answer there.
-    const bool may_answer = !silent.failed && address.is_ipv6() == other.address.is_ipv6();
-    return has_same_name && !may_answer && found->second.machine_hosts.contains(address.host);
+    if (claims.advertised.contains({address.host, address.port}) || claims.advertised.contains({address.host, 0}))
+      return has_same_name || !silent.way.is_listed;
+    return has_same_name && address.is_ipv6() != other.address.is_ipv6() && claims.owned.contains(address.host);
   });
+}
+
+replication::server_survey search_ledger::survey() const {
+  replication::server_survey out{own_key};
+  for (const auto& [key, replica] : replicas_) {
+    if (replica.state == progress::answered) out.servers.emplace(key, replica.claims);
+  }
+  // Replace an unknown port with those at which the replica has answered.
+  for (const auto& locator : locators_) {
+    const auto found = locator.replica ? out.servers.find(*locator.replica) : out.servers.end();
+    if (found == out.servers.end()) continue;
+    for (const auto& [host, port] : replicas_.at(found->first).claims.advertised) {
+      if (port == 0) found->second.advertised.emplace(host, locator.address.port);
+    }
+  }
+  return out;
 }
 
 bool search_ledger::is_settled() const {
@@ -92,24 +104,29 @@ bool search_ledger::is_settled() const {
 
 std::vector<std::string> search_ledger::listed_addresses() const {
   std::vector<std::string> out;
-  bool is_awaited = false;
+  const auto servers = survey();
+  bool is_awaited = counts_servers_;
   for (const auto& locator : locators_) {
     if (!locator.way.is_listed) continue;
     out.push_back(locator.address.text());
-    is_awaited |= out.size() > 1 || locator.address.is_unresolved() || outcome_of(locator).outcome == reach::rejected;
+    is_awaited |=
+        out.size() > 1 || locator.address.is_unresolved() || outcome_of(locator, servers).outcome == reach::rejected;
   }
   if (!is_awaited) out.clear();
   std::ranges::sort(out);  // keeps messages stable when DNS rotates the order of its answers
   return out;
 }
 
-replication::contact search_ledger::outcome_of(const locator_entry& locator) const {
-  if (locator.replica) return outcome_of(*locator.replica);
+replication::contact search_ledger::outcome_of(const locator_entry& locator,
+                                               const replication::server_survey& servers) const {
+  if (locator.replica && !servers.servers.contains(*locator.replica)) return outcome_of(*locator.replica);
   if (locator.failed && locator.failed->is_rejection) {
     return {.outcome = reach::rejected, .cause = locator.failed->cause};
   }
-  if (is_alias(locator)) return {.outcome = reach::answered};
-  return {.outcome = reach::not_reached, .cause = locator.failed ? locator.failed->cause : ""};
+  const auto& address = locator.address;
+  const auto found = count_servers_at({address.name, address.host, address.port, locator.replica}, servers);
+  if (found == reach::not_reached) return {.outcome = found, .cause = locator.failed ? locator.failed->cause : ""};
+  return {.outcome = counts_servers_ ? found : reach::answered};
 }
 
 replication::contact search_ledger::outcome_of(const std::string& key) const {
@@ -133,8 +150,8 @@ std::vector<replication::contact> search_ledger::contacts() const {
       if (found.outcome == reach::rejected || best.outcome == reach::not_reached) best = found;
     }
   };
-  for (const auto& locator : locators_) {
-    const auto found = outcome_of(locator);
+  for (const auto servers = survey(); const auto& locator : locators_) {
+    const auto found = outcome_of(locator, servers);
     if (locator.way.is_listed) out.push_back({kind::locator, locator.address.text(), found.outcome, found.cause});
     if (found.outcome == reach::rejected) merge(locator.way, found);
   }
@@ -145,8 +162,8 @@ std::vector<replication::contact> search_ledger::contacts() const {
 
 std::vector<search_ledger::failure> search_ledger::failures() const {
   std::vector<failure> out;
-  for (const auto& locator : locators_) {
-    if (locator.failed && !is_alias(locator)) out.push_back(*locator.failed);
+  for (const auto servers = survey(); const auto& locator : locators_) {
+    if (locator.failed && outcome_of(locator, servers).outcome != reach::answered) out.push_back(*locator.failed);
   }
   for (const auto& [key, replica] : replicas_) {
     if (replica.state != progress::answered) out.insert(out.end(), replica.failures.begin(), replica.failures.end());

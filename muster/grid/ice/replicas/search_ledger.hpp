@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "muster/grid/ice/peers/peer_address.hpp"
+#include "muster/grid/replication/checks/server_count.hpp"
 #include "muster/grid/replication/checks/strangers.hpp"
 #include "muster/grid/replication/protocol/contacts.hpp"
 
@@ -33,6 +34,10 @@ class search_ledger {
     bool is_rejection{false};
   };
 
+  /// With `counts_servers`, a forwarded address is reported as such. Otherwise an answer at any address counts, as it
+  /// may where an arbiter prevents a second grid.
+  explicit search_ledger(bool counts_servers = false) : counts_servers_{counts_servers} {}
+
   /// Records a locator's address, and returns its index if it should be asked. Returns nullopt if the address is
   /// already recorded, or if there are too many. An address is recorded separately with and without `is_configured`,
   /// because only a configured locator's answer can be trusted.
@@ -45,8 +50,11 @@ class search_ledger {
   /// replica of another grid (a *stranger*) is asked again when a configured locator first names it.
   [[nodiscard]] bool add_replica(const std::string& key, const trail& way);
   [[nodiscard]] const trail& trail_of(const std::string& key) const { return replicas_.at(key).way; }
-  /// Records that the replica has answered. `client_hosts` are the hosts of its published client endpoints.
-  void handle_description(const std::string& key, std::set<std::string> client_hosts);
+  /// Records that the replica has answered.
+  void handle_description(const std::string& key);
+  /// Records one of the replica's published client endpoints, or an address to which its host name resolves. The
+  /// port is 0 if only the host is known.
+  void handle_advertised(const std::string& key, const std::string& host, int port);
   /// Records the addresses of all interfaces of the replica's machine.
   void handle_machine(const std::string& key, const std::vector<std::string>& addresses);
   void handle_stranger(const std::string& key, const uuid& database) { strangers_[key] = database; }
@@ -58,9 +66,9 @@ class search_ledger {
 
   /// Whether the search is complete: no pending answer could reveal another replica.
   [[nodiscard]] bool is_settled() const;
-  /// Returns the addresses of the default locator. A single address is normally omitted, because it may be a load
-  /// balancer in front of any number of replicas. It is still returned if it has rejected the search or is an
-  /// unresolved name.
+  /// Returns the addresses of the default locator. Without `counts_servers`, a single address is normally omitted,
+  /// because it may be a load balancer in front of any number of replicas. It is still returned if it has rejected the
+  /// search or is an unresolved name.
   [[nodiscard]] std::vector<std::string> listed_addresses() const;
   /// The outcome so far for each address of the default locator, and for each known replica.
   [[nodiscard]] std::vector<replication::contact> contacts() const;
@@ -82,17 +90,20 @@ class search_ledger {
     trail way;
     progress state{progress::asked};
     std::vector<failure> failures;
-    std::set<std::string> client_hosts;
-    std::set<std::string> machine_hosts;
+    replication::server_claims claims;
   };
 
-  /// Whether the unanswered address `silent` belongs to a replica that has answered at a different address.
+  /// Whether the search need not wait for the address `silent`, because it belongs to a replica that has answered at a
+  /// different address.
   [[nodiscard]] bool is_alias(const locator_entry& silent) const;
+  [[nodiscard]] replication::server_survey survey() const;
   /// The outcome so far for a locator's address or for a replica. Both overloads leave the peer's name in the result
   /// empty.
-  [[nodiscard]] replication::contact outcome_of(const locator_entry& locator) const;
+  [[nodiscard]] replication::contact outcome_of(const locator_entry& locator,
+                                                const replication::server_survey& servers) const;
   [[nodiscard]] replication::contact outcome_of(const std::string& key) const;
 
+  const bool counts_servers_;
   std::vector<locator_entry> locators_;
   std::map<std::string, replica_entry> replicas_;
   std::map<std::string, uuid> strangers_;

@@ -8,15 +8,18 @@ namespace {
 using replication::reach;
 
 struct test_search : search_ledger {
+  using search_ledger::search_ledger;
+
   /// Adds an address of the default locator. Without a name, the locator has the address itself.
   std::size_t list(const std::string& host, const std::string& name = "all") {
     return add_locator({name.empty() ? host : name, name, host, 4061}, /*is_configured=*/true, {.is_listed = true})
         .value();
   }
-  void answer(std::size_t locator, const std::string& key, const std::vector<std::string>& machine) {
+  void answer(std::size_t locator, const std::string& key, const std::vector<std::string>& machine, int port = 4061) {
     handle_locator_answer(locator, key);
     (void)add_replica(key, {});
-    handle_description(key, {machine.begin(), machine.end()});
+    handle_description(key);
+    for (const auto& host : machine) handle_advertised(key, host, port);
     handle_machine(key, machine);
   }
   [[nodiscard]] std::vector<reach> outcomes() const {
@@ -57,21 +60,30 @@ TEST(a_search_ledger, waits_for_a_second_server_on_the_machine_of_one_that_has_a
   EXPECT_EQ(search.outcomes().front(), reach::answered);
 }
 
-TEST(a_search_ledger, misses_a_server_that_is_listed_by_itself_even_if_it_shares_a_machine) {
+TEST(a_search_ledger, waits_for_a_server_that_is_listed_by_itself_even_if_it_shares_a_machine) {
   test_search search;
-  search.list("10.0.0.2", /*name=*/"");
+  const auto second = search.list("10.0.0.2", /*name=*/"");
   search.answer(search.list("10.0.0.1", /*name=*/""), "a", {"10.0.0.1", "10.0.0.2"});
+  EXPECT_FALSE(search.is_settled());
+  search.handle_locator_answer(second, "b");
+  ASSERT_TRUE(search.add_replica("b", {}));
+  search.give_up("b");
   EXPECT_EQ(search.outcomes().front(), reach::not_reached);
 }
 
-TEST(a_search_ledger, knows_this_machines_own_name_on_debian) {
-  test_search search;
-  search.list("127.0.1.1", "own-name");
-  search.answer(search.list("10.0.0.2", "other-name"), "b", {"10.0.0.2"});
-  search.answer(search.list("127.0.0.1", /*name=*/""), search_ledger::own_key, {"10.0.0.1"});
-  EXPECT_EQ(search.outcomes().front(), reach::not_reached);
-  search.answer(search.list("10.0.0.1", /*name=*/""), search_ledger::own_key, {"10.0.0.1"});
+TEST(a_search_ledger, counts_an_older_server_that_has_not_published_its_client_port) {
+  test_search search{/*counts_servers=*/true};
+  search.answer(search.list("10.0.0.1"), "a", {"10.0.0.1"}, /*port=*/0);
   EXPECT_EQ(search.outcomes().front(), reach::answered);
+}
+
+TEST(a_search_ledger, reports_a_forwarded_address_only_if_it_counts_servers) {
+  for (const bool counts_servers : {false, true}) {
+    test_search search{counts_servers};
+    search.answer(search.list("10.0.0.1"), search_ledger::own_key, {"172.17.0.2"});
+    EXPECT_EQ(search.outcomes(), std::vector{counts_servers ? reach::forwarded : reach::answered});
+    EXPECT_EQ(search.listed_addresses().size(), counts_servers ? 1U : 0U);
+  }
 }
 
 TEST(a_search_ledger, takes_a_single_address_for_a_load_balancer_but_not_an_unresolved_name) {
@@ -103,7 +115,7 @@ TEST(a_search_ledger, counts_a_rejection_by_a_known_replica_unless_it_answers_at
   const replication::contact expected{replication::contact::kind::replica, "slave", reach::rejected,
                                       "10.0.0.1: expired"};
   EXPECT_EQ(search.contacts(), std::vector{expected});
-  search.handle_description("a", {});
+  search.handle_description("a");
   EXPECT_EQ(search.outcomes(), std::vector{reach::answered});
   EXPECT_TRUE(search.failures().empty());
 }

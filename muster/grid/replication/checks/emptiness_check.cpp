@@ -1,5 +1,7 @@
 #include "muster/grid/replication/checks/emptiness_check.hpp"
 
+#include "muster/grid/replication/checks/history_checks.hpp"
+
 namespace muster::replication {
 
 void emptiness_check::observe(const self_description& other, instant now) {
@@ -9,6 +11,20 @@ void emptiness_check::observe(const self_description& other, instant now) {
   } else if (can_ask_again() && has_data_until_.erase(other.name) != 0) {
     forget_answers();
   }
+  const bool has_withdrawn = other.name == candidate_ && other.role == role::slave;
+  if (has_withdrawn) candidate_until_ = instant::min();
+}
+
+bool emptiness_check::grant_answer(const self_description& asker, instant now) {
+  if (!options_.can_bootstrap || !is_starting_master(asker) || asker.history.has_database()) return true;
+  if (other_candidate(now).value_or(asker.name) != asker.name) return false;
+  candidate_ = asker.name;
+  candidate_until_ = now + 2 * answer_lifetime();
+  return true;
+}
+
+std::optional<std::string> emptiness_check::other_candidate(instant now) const {
+  return now < candidate_until_ ? std::optional{candidate_} : std::nullopt;
 }
 
 void emptiness_check::handle_locator_answer(const std::string& locator, instant now) {

@@ -19,6 +19,11 @@ class emptiness_check {
 
   /// Called whenever another replica describes itself.
   void observe(const self_description& other, instant now);
+  /// Whether this empty replica may answer the question of `asker`. It answers only one candidate for a bootstrap at a
+  /// time, because two candidates that are not in the locator cannot see each other.
+  [[nodiscard]] bool grant_answer(const self_description& asker, instant now);
+  /// The candidate that this replica has recently told that it is empty, and that may be creating a grid.
+  [[nodiscard]] std::optional<std::string> other_candidate(instant now) const;
   /// Records that the replica at this address has answered, or that the address is this replica's own.
   void handle_locator_answer(const std::string& locator, instant now);
   /// Discards the answers received so far, because replicas that were empty then may have data by now.
@@ -40,6 +45,8 @@ class emptiness_check {
   const contact_book& contacts_;
   std::map<std::string, instant> answered_at_;     ///< the time of each locator's last answer
   std::map<std::string, instant> has_data_until_;  ///< by replica name: until when it counts as having data
+  std::string candidate_;
+  instant candidate_until_{instant::min()};
 };
 
 }  // namespace muster::replication

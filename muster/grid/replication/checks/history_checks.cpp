@@ -282,6 +282,10 @@ start_verdict check_start(const self_description& self, const durable_meta& meta
   for (const auto* const next_other : masters_first) {
     const self_description& other = *next_other;
     const bool is_forced_read_only = options.read_only && options.force;
+    // Another grid that has taken a configured address must not cost an established grid its master.
+    const bool is_other_grid =
+        self.history.has_database() && other.history.has_database() && other.history.database != self.history.database;
+    if (is_other_grid && options.keeps_role && has_been_replicated(meta)) continue;
     auto reason = is_vacant ? std::nullopt : reason_not_to_start(self, meta, other);
     const bool other_will_step_down = !reason && (is_predecessor(other, self) || gives_way(other, self, meta));
     if (other.name == self.name && !is_forced_read_only && !other_will_step_down) {

@@ -29,6 +29,11 @@ namespace muster::replication {
 /// that lost its disk and bootstrapped again.
 [[nodiscard]] inline bool is_newly_founded(const history& own) noexcept { return own.last <= serial{1}; }
 
+/// Whether this database has, or once had, a copy on another replica.
+[[nodiscard]] inline bool has_been_replicated(const durable_meta& meta) noexcept {
+  return meta.history.replicated > serial{0} || !meta.known_replicas.empty();
+}
+
 /// Whether a slave may follow a master, and from which change on.
 struct follow_verdict {
   /// The reason of a refusal; nothing if the slave may follow.
@@ -87,7 +92,8 @@ struct start_verdict {
 /// Decides whether `self` may start as master. `others` are the replicas that answered, without `self`. The start is
 /// refused if another replica
 /// - runs under the same name, unless it is an old master that `self` has replaced;
-/// - is a master, even of another database, that `self` has not replaced;
+/// - is a master that `self` has not replaced. A master of another database counts too, unless `self` resumes a stored
+///   role (`options::keeps_role`) and has had a slave;
 /// - has a higher term, unless `is_role_vacant`;
 /// - has the whole history of `self` and further changes;
 /// - holds changes that `self` lacks, and whose callers may have been told of success (`history::acknowledged`);

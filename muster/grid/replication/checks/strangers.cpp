@@ -28,8 +28,11 @@ answer_verdict judge_answer(const self_description& asker, const self_descriptio
   // Keep the address of a replica that has lost its disk: searches must keep reaching it until it has rejoined.
   if (keeps_role && is_newly_founded(sender.history)) {
     if (std::ranges::count(way.recorded, sender.name, &replica_info::name) != 0) return answer_verdict::ignored;
-    const bool is_listed = way.is_listed && sender.name != asker.name;
-    if (is_listed && is_more_established(asker.history, sender.history)) return answer_verdict::invited;
+    const bool is_listed = way.is_configured && way.is_listed && sender.name != asker.name;
+    // The address of a forgotten server may have been given to any machine, so only that server is taken back.
+    const bool is_reused =
+        way.recorded.empty() && !way.forgotten.empty() && std::ranges::count(way.forgotten, sender.name) == 0;
+    if (is_listed && !is_reused && is_more_established(asker.history, sender.history)) return answer_verdict::invited;
   }
   if (way.is_configured && way.recorded.empty()) return answer_verdict::counts;
   // A sender without a database has only just started, so it is too early to say that it belongs to another grid.

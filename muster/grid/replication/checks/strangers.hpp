@@ -13,7 +13,8 @@ struct trail {
   bool is_configured{false};  ///< the search began at a configured locator
   /// The replicas met earlier whose stored address equals the address that was found.
   std::vector<replica_info> recorded{};
-  bool is_listed{false};  ///< the address that was found is itself in the configuration
+  bool is_listed{false};                 ///< the address that was found is itself in the configuration
+  std::vector<std::string> forgotten{};  ///< the names of the forgotten replicas that had this host
 };
 
 enum class answer_verdict : std::uint8_t {

@@ -207,6 +207,7 @@ result<std::optional<claim>> check_claim(const candidacy& slave, prng& random) {
   if (usable && (slave.record->vouches_for(slave.self) || slave.record->is_founding)) {
     return check_listed_claim(slave, random);
   }
+  if (slave.others && slave.awaits_lookup) return std::nullopt;
   if (slave.others) return check_unlisted_claim(slave, usable, random);
   // A slave stores a disk id only if its master uses an arbiter. An active slave with a disk id should therefore find a
   // usable record, so report it if there is none.

@@ -40,6 +40,9 @@ struct candidacy {
   const contact_book* contacts{nullptr};
   bool was_paused{false};  ///< failover was paused in the last usable record
   std::size_t active_slaves_min{0};
+  /// The search that found `others` may have missed a replica, because a DNS lookup is pending. That delays only the
+  /// claims that the arbiter's record does not justify.
+  bool awaits_lookup{false};
 };
 
 struct claim {

@@ -45,7 +45,10 @@ struct condition_writer {
         "'{}' has lost a slave and cannot renew the arbiter's record, so another replica may have taken over; {}", name,
         unconfirmed.arbiter ? (*this)(*unconfirmed.arbiter) : "the arbiter has not answered");
   }
-  std::string operator()(const conditions::awaits_bootstrap&) const {
+  std::string operator()(const conditions::awaits_bootstrap& wait) const {
+    if (!wait.obstacle.empty()) {
+      return fmt::format("server agent '{}' is empty, and cannot tell whether a grid exists: {}", name, wait.obstacle);
+    }
     return fmt::format(
         "server agent '{}' is empty, and has found no server agent with data; to create a new grid, run `muster "
         "bootstrap` once on one server agent; if the grid has existed before, start its other server agents or restore "

@@ -52,11 +52,14 @@ struct arbiter_fault {
 struct leadership_unconfirmed {
   std::optional<arbiter_fault> arbiter;
 };
-/// A node has reported a higher term than this master's, so this master may have been replaced.
+/// A node has reported a higher term than this master's, or another database while this master is empty and alone. So
+/// the grid's data is probably elsewhere.
 struct higher_term_seen {
   std::string evidence;
 };
-struct awaits_bootstrap {};
+struct awaits_bootstrap {
+  std::string obstacle{};  ///< why `muster bootstrap` would fail, and the remedy; may be empty
+};
 
 }  // namespace conditions
 

@@ -88,6 +88,11 @@ void election::consider_claim(instant now) {
   const bool is_probe_unanswered = probe_ && arbiter_.record() == probe_ && arbiter_.is_unchanged_for(timeout * 2 / 5);
   const bool has_searched_enough = *search_end_before_call_ >= bootstrap_not_before_;
   const auto awaited = shared_.emptiness.silent_locators(now);
+  // The next search may have begun already, so consider the one before it too.
+  const bool awaits_lookup = shared_.contacts.awaits_lookup(shared_.memory.last_discovery_round - 1);
+  if (awaits_lookup && !is_automatic) {
+    shared_.operation.set_deadline(now + shared_.options.handover_timeout, record_watch::timeout());
+  }
   auto verdict = check_claim({.self = shared_.describe_self(),
                               .meta = shared_.journal.meta(),
                               .record = arbiter_.record(),
@@ -102,7 +107,8 @@ void election::consider_claim(instant now) {
                               .record_removal = shared_.options.record_removal,
                               .contacts = &shared_.contacts,
                               .was_paused = arbiter_.is_paused(),
-                              .active_slaves_min = shared_.options.active_slaves_min},
+                              .active_slaves_min = shared_.options.active_slaves_min,
+                              .awaits_lookup = awaits_lookup},
                              shared_.random);
   if (is_automatic) arbiter_.set_obstacle(verdict ? std::nullopt : std::optional{verdict.error()});
   if (!verdict) {

@@ -13,26 +13,27 @@ void contact_book::handle_locators(std::vector<std::string> addresses, std::uint
   if (!awaits_locators_ || round < locators_round_) return;
   locators_round_ = round;
   locators_ = std::move(addresses);
-  std::erase_if(rejections_, [this](const contact& old) {
+  std::erase_if(obstacles_, [this](const contact& old) {
     return old.known_as == contact::kind::locator && std::ranges::count(locators_, old.peer) == 0;
   });
 }
 
 void contact_book::handle_contact(const contact& latest, std::uint64_t round) {
-  constexpr std::size_t rejections_max = 1024;
+  constexpr std::size_t obstacles_max = 1024;
   // Ignore results from an older search round. Such a round is cut short when the next one begins, so its "not reached"
   // means little and must not erase a newer rejection.
-  if (round < rejections_round_) return;
-  if (latest.outcome == reach::rejected) rejections_round_ = round;
-  std::erase_if(rejections_,
+  if (round < obstacles_round_) return;
+  const bool is_obstacle = latest.outcome == reach::rejected || latest.outcome == reach::forwarded;
+  if (is_obstacle) obstacles_round_ = round;
+  std::erase_if(obstacles_,
                 [&](const contact& old) { return old.known_as == latest.known_as && old.peer == latest.peer; });
-  if (latest.outcome == reach::rejected) rejections_.push_back(latest);
-  if (rejections_.size() > rejections_max) rejections_.erase(rejections_.begin());
+  if (is_obstacle) obstacles_.push_back(latest);
+  if (obstacles_.size() > obstacles_max) obstacles_.erase(obstacles_.begin());
 }
 
 result<void> contact_book::check_locators() const {
-  for (const auto& [known_as, address, outcome, cause] : rejections_) {
-    if (known_as != contact::kind::locator) continue;
+  for (const auto& [known_as, address, outcome, cause] : obstacles_) {
+    if (known_as != contact::kind::locator || outcome != reach::rejected) continue;
     return fail(errc::conflict,
                 "a replica runs at `{}` and may have data, but the connection to it was rejected ({}); correct the "
                 "certificates, or use --force if you are sure that it has no data",
@@ -41,9 +42,20 @@ result<void> contact_book::check_locators() const {
   return {};
 }
 
+result<void> contact_book::check_not_forwarded() const {
+  const auto found = std::ranges::find(obstacles_, reach::forwarded, &contact::outcome);
+  if (found == obstacles_.end()) return {};
+  return fail(
+      errc::conflict,
+      "`{}` leads to a server agent that does not have that address, so further servers may be behind it; list "
+      "each server agent's own address in --join, give each one behind NAT its public address with --advertise, "
+      "or run `muster bootstrap --force` on exactly one server agent",
+      found->peer);
+}
+
 result<void> contact_book::check_replicas(const std::vector<replica_info>& known,
                                           const std::vector<self_description>& answers) const {
-  for (const auto& [known_as, name, outcome, cause] : rejections_) {
+  for (const auto& [known_as, name, outcome, cause] : obstacles_) {
     const bool is_known =
         known_as == contact::kind::replica && std::ranges::count(known, name, &replica_info::name) != 0;
     if (!is_known || std::ranges::count(answers, name, &self_description::name) != 0) continue;

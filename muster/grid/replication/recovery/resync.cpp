@@ -14,7 +14,12 @@ bool is_call_of_former_grid(const shared_state& own, const describe& received) {
   return own.history().has_database() && other.has_database() && other.database != own.history().database &&
          other.database != own.memory.abandoned_database &&
          std::ranges::count(received.remembered, options.name) != 0 && is_newly_founded(own.history()) &&
-         !own.machine.has_user_data();
+         !own.machine.has_user_data() && !has_been_replicated(own.journal.meta());
+}
+
+bool is_call_for_other_replica(const shared_state& own, const describe& received) {
+  // Releases before 0.4.0 send no names. They are recognised by their missing digest.
+  return received.from.evidence.digest && std::ranges::count(received.remembered, own.options.name) == 0;
 }
 
 bool can_restore_from(const shared_state& own, const self_description& other) {

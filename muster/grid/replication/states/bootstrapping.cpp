@@ -7,6 +7,13 @@
 #include "muster/grid/replication/checks/history_checks.hpp"
 
 namespace muster::replication {
+namespace {
+
+result<void> already_bootstrapping(const std::string& rival) {
+  return fail(errc::conflict, "server agent '{}' is already bootstrapping the grid", rival);
+}
+
+}  // namespace
 
 result<void> check_bootstrap(const shared_state& shared, const record_watch& arbiter, instant now) {
   const auto& options = shared.options;
@@ -39,7 +46,7 @@ void bootstrapping::observe(const self_description& other, instant now) {
   if (std::tie(shared_.options.name, shared_.incarnation) < std::tie(other.name, other.incarnation)) {
     return begin_asking(now);
   }
-  withdraw(fail(errc::conflict, "server agent '{}' is already bootstrapping the grid", other.name));
+  withdraw(already_bootstrapping(other.name));
 }
 
 void bootstrapping::handle_message(peer_id from, message& received, instant now) {
@@ -53,19 +60,28 @@ void bootstrapping::advance(instant now) {
   if (!search_.is_running()) return search_.begin(shared_, now, shared_.options.discovery_timeout);
   search_.cancel();
   next_search_at_ = now + shared_.options.retry_delay_min;
-  const auto silent = shared_.emptiness.silent_locators(now);
-  if (!counts_round(shared_.memory.last_discovery_round) || (!silent.empty() && now < gives_up_at_)) return;
-  if (!silent.empty() && !is_forced_) {
-    if (const auto accepted = shared_.contacts.check_locators(); !accepted) return withdraw(accepted);
-    return withdraw(fail(errc::conflict,
-                         "no grid was created, because no server agent answers at `{}`; start all those that --join "
-                         "lists, or use --force if you are sure that "
-                         "none of them has data",
-                         fmt::join(silent, "` or `")));
-  }
+  const auto round = shared_.memory.last_discovery_round;
+  if (shared_.contacts.awaits_lookup(round)) return begin_asking(now);
+  const auto counted = check_all_counted(now);
+  if (!counts_round(round) || (!counted && now < gives_up_at_)) return;
+  if (!counted && !is_forced_) return withdraw(counted);
   // Remember the replicas that answered, so that the new master reports them as missing until they follow it.
   for (const auto& other : search_.descriptions()) shared_.journal.remember_replica({other.name, other.endpoints}, now);
   leave(to::starting{.as = to::starting::cause::appointment});
+}
+
+result<void> bootstrapping::check_all_counted(instant now) const {
+  if (const auto rival = shared_.emptiness.other_candidate(now)) return already_bootstrapping(*rival);
+  const auto silent = shared_.emptiness.silent_locators(now);
+  if (silent.empty()) return {};
+  if (auto accepted = shared_.contacts.check_locators(); !accepted) return accepted;
+  if (auto direct = shared_.contacts.check_not_forwarded(); !direct) {
+    return fail(errc::conflict, "no grid was created, because {}", direct.error().message);
+  }
+  return fail(errc::conflict,
+              "no grid was created, because no server agent answers at `{}`; start all those that --join lists, with "
+              "--advertise if they are behind NAT, or use --force if you are sure that none of them has data",
+              fmt::join(silent, "` or `"));
 }
 
 void bootstrapping::withdraw(const result<void>& reason) {

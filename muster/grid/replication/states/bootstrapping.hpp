@@ -39,6 +39,7 @@ class bootstrapping final : public role_state {
  private:
   /// Begins to ask the other replicas whether they are empty, and discards their earlier answers.
   void begin_asking(instant now);
+  [[nodiscard]] result<void> check_all_counted(instant now) const;
   void withdraw(const result<void>& reason);
 
   const bool is_forced_;

@@ -81,6 +81,25 @@ TEST(bootstrapping, does_not_advise_starting_a_server_that_rejects_the_connectio
   EXPECT_THAT(grid.try_bootstrap("a"), HasSubstr("no server agent answers at `c`;"));
 }
 
+TEST(bootstrapping, does_not_create_a_grid_for_each_server_behind_a_forwarded_address) {
+  waiting_servers grid;
+  grid.at("a").replica->handle_locators({"b", "c", "balancer"}, /*round=*/1);
+  grid.at("a").replica->handle_contact({contact::kind::locator, "balancer", reach::forwarded}, /*round=*/1);
+  EXPECT_THAT(grid.at("a").replica->trouble(), HasSubstr("--advertise"));
+  EXPECT_THAT(grid.try_bootstrap("a"), AllOf(HasSubstr("`balancer` leads to"), HasSubstr("--force")));
+  EXPECT_EQ(grid.try_bootstrap("a", /*force=*/true), "");
+}
+
+TEST(bootstrapping, waits_for_a_pending_lookup_even_with_force) {
+  waiting_servers grid;
+  grid.at("a").replica->handle_slow_lookup(/*round=*/1000);
+  const auto number = grid.bootstrap("a", /*force=*/true);
+  grid.run(30s);
+  EXPECT_FALSE(grid.at("a").answers.contains(number));
+  grid.run(3min);
+  EXPECT_TRUE(grid.is("a", phase::serving));
+}
+
 TEST(bootstrapping, needs_force_if_a_server_has_fallen_silent) {
   waiting_servers grid;
   grid.crash("c");
@@ -162,6 +181,37 @@ TEST(an_empty_grid, is_invited_only_by_a_more_established_one_that_lists_it) {
   EXPECT_FALSE(invites(empty, replicated));
   EXPECT_FALSE(invites(full, unrelated_master("d", 2, random)));
   EXPECT_FALSE(invites(full, empty, /*is_listed=*/false));
+}
+
+TEST(an_empty_grid, at_a_forgotten_servers_address_is_invited_only_if_it_has_that_servers_name) {
+  prng random{1};
+  const auto full = unrelated_master("b", 5, random);
+  const trail way{.is_configured = true, .is_listed = true, .forgotten = {"c"}};
+  EXPECT_EQ(judge_answer(full, unrelated_master("c", 1, random), way, /*keeps_role=*/true), answer_verdict::invited);
+  EXPECT_NE(judge_answer(full, unrelated_master("w", 1, random), way, /*keeps_role=*/true), answer_verdict::invited);
+}
+
+TEST(an_empty_server, answers_one_candidate_for_a_bootstrap_at_a_time) {
+  const options settings{.can_bootstrap = true};
+  const contact_book contacts{{"z"}};
+  emptiness_check check{settings, contacts};
+  const auto server = [](const std::string& name, role as, phase in) {
+    self_description out;
+    out.name = name;
+    out.role = as;
+    out.phase = in;
+    return out;
+  };
+  const auto x = server("x", role::master, phase::asking);
+  const auto y = server("y", role::master, phase::asking);
+  const instant start{};
+  EXPECT_TRUE(check.grant_answer(x, start));
+  EXPECT_FALSE(check.grant_answer(y, start + 1s));
+  EXPECT_TRUE(check.grant_answer(x, start + 1s));
+  check.observe(server("x", role::slave, phase::searching), start + 2s);
+  EXPECT_TRUE(check.grant_answer(y, start + 2s));
+  EXPECT_EQ(check.other_candidate(start + 3s), "y");
+  EXPECT_TRUE(check.grant_answer(x, start + 1min));
 }
 
 TEST(an_empty_grid, is_never_suggested_as_the_source_for_a_full_one) {

@@ -16,6 +16,7 @@
 #include <utility>
 #include "muster/grid/daemon/http/loop_inbox.hpp"
 #include "muster/grid/front_end/dns/server/datagram_batch.hpp"
+#include "muster/os/name_resolver.hpp"
 
 namespace muster::os {
 namespace {
@@ -160,12 +161,12 @@ class dns_stream : public std::enable_shared_from_this<dns_stream> {
 
 class asio_dns_server final : public dns_server {
  public:
-  /// Throws `system_error` if the host cannot be resolved or a socket cannot be opened.
-  asio_dns_server(const options& settings, handler answer)
+  /// Throws `system_error` if a socket cannot be opened.
+  asio_dns_server(const options& settings, const std::string& numeric_host, handler answer)
       : networks_{settings.stream_networks},
         log_{settings.log},
         dispatcher_{std::move(answer), settings.waiting_max, log_, context_} {
-    const tcp::endpoint wanted = *tcp::resolver{context_}.resolve(settings.host, std::to_string(settings.port)).begin();
+    const tcp::endpoint wanted{asio::ip::make_address(numeric_host), settings.port};
     passed_sockets none;
     auto& inherited = settings.inherited != nullptr ? *settings.inherited : none;
     auto listener = inherited.take_bound(SOCK_STREAM, wanted.data(), wanted.size());
@@ -282,8 +283,11 @@ class asio_dns_server final : public dns_server {
 }  // namespace
 
 result<std::unique_ptr<dns_server>> dns_server::start(const options& settings, handler answer) {
+  const auto hosts = addresses_of(settings.host);
+  if (!hosts)
+    return fail(errc::unavailable, "{}:{} cannot be opened ({})", settings.host, settings.port, hosts.error().message);
   try {
-    return std::make_unique<asio_dns_server>(settings, std::move(answer));
+    return std::make_unique<asio_dns_server>(settings, hosts->front(), std::move(answer));
   } catch (const boost::system::system_error& failure) {
     return fail(errc::unavailable, "{}:{} cannot be opened ({})", settings.host, settings.port,
                 failure.code().message());
