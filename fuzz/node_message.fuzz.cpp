@@ -7,7 +7,7 @@
 #include "fuzz/target.hpp"
 #include "muster/base/invariant.hpp"
 #include "muster/grid/node/protocol/message_codec.hpp"
-#include "muster/grid/registry/replica_endpoints.hpp"
+#include "muster/grid/registry/replica_report.hpp"
 
 namespace fuzz_node_message {
 namespace {
@@ -26,7 +26,7 @@ void run(const std::uint8_t* data, std::size_t size) {
   check_round_trip({data, size}, muster::node_protocol::decode_to_replica);
   check_round_trip({data, size}, muster::node_protocol::decode_to_node);
   (void)muster::node_protocol::decode_inspection({data, size});
-  (void)muster::registry::decode_replica_endpoints({data, size});
+  (void)muster::registry::decode_replica_report({data, size});
 }
 
 const fuzz::target registered{"node_message", run};

@@ -16,8 +16,8 @@
 #include "muster/grid/daemon/settings/common_settings.hpp"
 #include "muster/grid/daemon/settings/host_port.hpp"
 #include "muster/grid/daemon/settings/stock_properties.hpp"
-#include "muster/grid/ice/locate/founding_servant.hpp"
 #include "muster/grid/node/processes/state_file.hpp"
+#include "muster/grid/node/protocol/peer_texts.hpp"
 #include "muster/os/host_addresses.hpp"
 #include "muster/os/name_resolver.hpp"
 
@@ -311,9 +311,8 @@ std::string headline_of(const config::node_settings& settings, first_contact con
     out +=
         "  Its database is empty, and it has found no server agent with data. To create a new grid, start all\n"
         "  server agents, and then run `muster bootstrap` once on one of them.\n";
-    std::erase_if(contact.failures, [](const auto& failed) {
-      return failed.second.find(ice::empty_replica_marker) != std::string::npos;
-    });
+    std::erase_if(contact.failures,
+                  [](const auto& failed) { return node_protocol::says_replica_is_empty(failed.second); });
   }
   for (const auto& [endpoint, failure] : contact.failures) out += fmt::format("  {}: {}\n", endpoint, failure);
   return out + "  See docs/guide/troubleshooting.md#an-agent-does-not-join.\n\n";

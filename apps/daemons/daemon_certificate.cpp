@@ -4,7 +4,6 @@
 
 #include "muster/config/number_text.hpp"
 #include "muster/grid/daemon/settings/common_settings.hpp"
-#include "muster/grid/node/protocol/condition.hpp"
 #include "muster/ice/base/tls_plugin.hpp"
 
 namespace muster::apps {
@@ -55,14 +54,15 @@ net::certificate_needs certificate_needs_of(const config::node_settings& setting
   return needs;
 }
 
-std::string to_warning(const cluster::certificate_status& status) {
+node_protocol::certificate_warning to_warning(const cluster::certificate_status& status) {
   using enum cluster::certificate_status::verdict;
   if (status.found == valid) return {};
-  const auto lead =
-      status.found == lapsed ? node_protocol::lapsed_certificate_lead : node_protocol::unusable_certificate_lead;
-  return fmt::format(
-      "{}{}; then reload the daemon if it is an agent or a node, or restart it if it is a registry with Ice over TLS",
-      status.found == expiring ? "" : lead, status.message);
+  using fault = node_protocol::certificate_fault;
+  const auto if_not_expiring = status.found == lapsed ? fault::lapsed : fault::unusable;
+  return {
+      status.found == expiring ? fault::expiring : if_not_expiring,
+      status.message +
+          "; then reload the daemon if it is an agent or a node, or restart it if it is a registry with Ice over TLS"};
 }
 
 }  // namespace muster::apps

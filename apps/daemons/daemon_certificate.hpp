@@ -1,8 +1,7 @@
 #pragma once
 
-#include <string>
-
 #include "muster/grid/daemon/settings/node_settings.hpp"
+#include "muster/grid/node/protocol/condition.hpp"
 #include "muster/net/certificate_check.hpp"
 
 /// What the daemons need of their certificates, and how they report a fault.
@@ -17,7 +16,7 @@ namespace muster::apps {
 [[nodiscard]] net::certificate_needs certificate_needs_of(const config::node_settings& settings,
                                                           const config::property_map& properties);
 
-/// Returns the warning that a daemon reports about its certificate, or an empty string if the chain is valid.
-[[nodiscard]] std::string to_warning(const cluster::certificate_status& status);
+/// Returns the warning that a daemon reports about its certificate.
+[[nodiscard]] node_protocol::certificate_warning to_warning(const cluster::certificate_status& status);
 
 }  // namespace muster::apps

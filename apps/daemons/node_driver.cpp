@@ -149,7 +149,7 @@ grid_node::options node_driver::core_options(const Ice::CommunicatorPtr& communi
 
 void node_driver::start(const Ice::CommunicatorPtr& communicator,
                         const std::shared_ptr<Ice::LocatorPrx>& collocated_locator, ice::server_calls::accounts users,
-                        std::function<std::string()> certificate_warning) {
+                        std::function<node_protocol::certificate_warning()> certificate_warning) {
   using grid_node::node;
   const auto endpoints = config::parse_endpoints(settings_.endpoints);
   const bool requires_tls =

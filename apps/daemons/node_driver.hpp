@@ -41,7 +41,8 @@ class node_driver {
   /// Starts the node. The communicator must have a default locator. The node's servers use it too, unless there is a
   /// local locator. `collocated_locator` is the locator of a registry that runs in this process, or null.
   void start(const Ice::CommunicatorPtr& communicator, const std::shared_ptr<Ice::LocatorPrx>& collocated_locator,
-             ice::server_calls::accounts users, std::function<std::string()> certificate_warning);
+             ice::server_calls::accounts users,
+             std::function<node_protocol::certificate_warning()> certificate_warning);
   /// The callbacks through which the node informs its agent. They run on the strand, and must not block.
   struct agent_inputs {
     std::function<void(node_protocol::session_event)> session;

@@ -19,6 +19,7 @@
 #include "muster/grid/ice/peers/peer_connector.hpp"
 #include "muster/grid/ice/plugins/plugin_libraries.hpp"
 #include "muster/grid/node/processes/state_file.hpp"
+#include "muster/grid/node/protocol/peer_texts.hpp"
 #include "muster/grid/registry/probes/disk_probe.hpp"
 #include "muster/grid/replication/store/database_tools.hpp"
 #include "muster/ice/base/certificate_name.hpp"
@@ -208,8 +209,8 @@ result<void> node_process::open_agent(os::passed_sockets inherited) {
 // replica starts anyway, because it can answer lookups until that write.
 result<void> node_process::check_replica_disk() const {
   if (!settings_.agent || driver_.view()->known_replicas < 2) return {};
-  const node_protocol::daemon_condition found{.disk_warning = probes::check_writing(settings_.registry->database.path)};
-  return found.has_failing_disk() ? fail(errc::io_error, "{}", found.disk_warning) : result<void>{};
+  const node_protocol::daemon_condition found{.disk = probes::check_writing(settings_.registry->database.path)};
+  return found.has_failing_disk() ? fail(errc::io_error, "{}", to_text(found.disk)) : result<void>{};
 }
 
 result<void> node_process::open_registry() {
@@ -251,7 +252,7 @@ result<void> node_process::read_accounts() {
   return {};
 }
 
-std::string node_process::check_certificate() {
+node_protocol::certificate_warning node_process::check_certificate() {
   const auto status = certificate_.status();
   lifetime_.set_has_unusable_certificate(!status.is_usable());
   return to_warning(status);

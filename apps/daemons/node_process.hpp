@@ -59,7 +59,7 @@ class node_process final : public daemon_process {
   /// the daemon is ready.
   void await_first_token();
   /// Returns the warning about the certificate, if any. Any thread may call it.
-  std::string check_certificate();
+  node_protocol::certificate_warning check_certificate();
   void greet();
   void print_ready_lines();
   void notify_ready();

@@ -336,10 +336,9 @@ result<std::unique_ptr<os::dns_server>> replica_core::listen_for_dns() {
     }
     return std::shared_ptr<const services::view>{state, &state->services};
   };
-  dns_front_end_.emplace(
-      settings_.services,
-      dns::dns_front_end::ports{view_for, std::bind_front(&registry::service::start_service, service_.get()),
-                                [this] { return service_->current()->is_outdated; }});
+  dns_front_end_.emplace(settings_.services, dns::dns_front_end::ports{
+                                                 view_for, std::bind_front(&registry::waker::wake, &service_->waker()),
+                                                 [this] { return service_->current()->is_outdated; }});
   return dns_front_end_->listen(settings_.services.dns, os::full_port_log{"Muster.Registry.Dns.Endpoint", &log_});
 }
 
@@ -454,8 +453,8 @@ void replica_front_ends::start() {
   auto& service = core_.service();
   if (http_) service.set_url(http_url(*setup_.settings.http, http_->port()));
   if (!cluster_) return;
-  core_.attach_gateway(cluster_->start_gateway(std::bind_front(&registry::service::set_cluster, &service),
-                                               std::bind_front(&registry::service::start_service, &service)));
+  core_.attach_gateway(cluster_->start_gateway(std::bind_front(&registry::publisher::set_cluster, &service.publisher()),
+                                               std::bind_front(&registry::waker::wake, &service.waker())));
 }
 
 // --- The process ---
@@ -521,9 +520,10 @@ void registry_process::start() {
                                                        }},
                      std::bind_front(&registry::service::set_condition, &service));
   waits_.emplace([this] { return health().waiting; }, setup_.log);
-  address_.emplace(core_->host().endpoints().published.internal,
-                   probes::address_watch::ports{std::bind_front(&replica_core::publish_current_addresses, &*core_),
-                                                std::bind_front(&registry::service::set_lost_address, &service)});
+  address_.emplace(
+      core_->host().endpoints().published.internal,
+      probes::address_watch::ports{std::bind_front(&replica_core::publish_current_addresses, &*core_),
+                                   std::bind_front(&registry::publisher::set_lost_address, &service.publisher())});
 }
 
 registry_process::~registry_process() {
@@ -532,13 +532,12 @@ registry_process::~registry_process() {
   if (core_) core_->pass_role_on();
 }
 
-std::string registry_process::map_warning() const {
+node_protocol::disk_warning registry_process::map_warning() const {
   const auto usage = storage_->store->current_usage();
   const auto percent =
       usage.used_bytes * 100 / std::max<std::uint64_t>(usage.map_limit_bytes - usage.reserved_bytes, 1);
-  return percent < setup_.settings.database.map_warn_percent
-             ? ""
-             : fmt::format("the database has reached {}% of its size limit", percent);
+  if (percent < setup_.settings.database.map_warn_percent) return {};
+  return {node_protocol::disk_fault::filling, fmt::format("the database has reached {}% of its size limit", percent)};
 }
 
 os::http_routes registry_process::pages() {

@@ -230,7 +230,7 @@ class registry_process final : public daemon_process {
   /// During a migration, keeps clients out until this replica has first reached IceGrid. Until then it knows none of
   /// IceGrid's servers, so clients get better answers from an IceGrid slave.
   [[nodiscard]] result<void> hold_clients_for_icegrid(const os::data_directory& directory);
-  [[nodiscard]] std::string map_warning() const;
+  [[nodiscard]] node_protocol::disk_warning map_warning() const;
   [[nodiscard]] os::health health() const;
 
   std::optional<own_node> node_;

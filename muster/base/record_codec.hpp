@@ -12,7 +12,7 @@
 #include <utility>
 #include <variant>
 #include <vector>
-#include "muster/base/tagged_codec.hpp"
+#include "muster/base/codec.hpp"
 
 /// `record_writer` and `record_reader` encode an aggregate as its members in order, with numbers as varints. `Format`
 /// is the derived class, which adds overloads for its own types. A derived reader needs an overload for each enum,

@@ -5,7 +5,6 @@
 
 #include "muster/base/codec.hpp"
 #include "muster/base/invariant.hpp"
-#include "muster/base/tagged_codec.hpp"
 
 namespace muster::gossip {
 

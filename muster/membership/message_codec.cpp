@@ -5,7 +5,7 @@
 #include <type_traits>
 #include <utility>
 
-#include "muster/base/tagged_codec.hpp"
+#include "muster/base/codec.hpp"
 
 namespace muster::membership {
 

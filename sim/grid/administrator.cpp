@@ -6,6 +6,7 @@
 
 #include "muster/grid/catalog/transfer/restore_plan.hpp"
 #include "muster/grid/registry/import_commit.hpp"
+#include "muster/grid/registry/take_backup.hpp"
 
 namespace muster::sim::grid {
 namespace {

@@ -81,7 +81,9 @@ class disk_probe {
     if (now < sound_at_.value_or(now) + delay) {
       sound_at_ = sound_at_.value_or(now);
     } else {
-      out.disk_warning = watched.state == disk_state::full ? "it is full" : node_protocol::disk_failure_lead;
+      out.disk = watched.state == disk_state::full
+                     ? node_protocol::disk_warning{node_protocol::disk_fault::filling, "it is full"}
+                     : node_protocol::disk_warning{node_protocol::disk_fault::failing};
     }
     return out;
   }

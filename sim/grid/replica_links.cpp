@@ -88,7 +88,7 @@ std::uint64_t replica_links::add_replica(network::socket_pointer socket) {
   };
   socket->on_closed = [this, peer] {
     sockets_.erase(peer);
-    service_->handle_peer_gone(replication::peer_id{peer});
+    service_->inbox().handle_peer_gone(replication::peer_id{peer});
     // The connection may have ended long ago, so the question is asked once more on a new one.
     const auto unanswered = questions_.extract(peer);
     if (!unanswered) return;
@@ -115,29 +115,30 @@ void replica_links::receive(std::uint64_t peer, const trust::peer& origin, repli
     const auto& way = round->trails[machine];
     const auto verdict = judge_answer(round->question.from, answer->from, way, /*keeps_role=*/!run_.is_plain);
     if (verdict == replication::answer_verdict::stranger && !way.is_configured) {
-      for (const auto& known : way.recorded) service_->forget_replica(known);
+      for (const auto& known : way.recorded) service_->inbox().forget_replica(known);
     }
     if (verdict == replication::answer_verdict::invited) {
       send(
           {replication::peer_id{peer}, replication::handshake_version, invitation(round->question, answer->from.name)});
     }
     if (verdict != replication::answer_verdict::counts) return;
-    service_->handle_message(replication::peer_id{peer}, std::move(message));
-    return service_->handle_contact({.peer = locator_address_of(machine)}, round->question.round);
+    service_->inbox().handle_message(replication::peer_id{peer}, std::move(message));
+    return service_->inbox().handle_contact({.peer = locator_address_of(machine)}, round->question.round);
   }
-  service_->handle_message(replication::peer_id{peer}, std::move(message));
+  service_->inbox().handle_message(replication::peer_id{peer}, std::move(message));
 }
 
 void replica_links::discover(replication::discover request) {
   if (service_ == nullptr) return;
   current_round_ = request.question.round;
   questions_.clear();
-  const auto complete = strand_.guarded([this](std::uint64_t round) { service_->handle_discovery_complete(round); });
+  const auto complete =
+      strand_.guarded([this](std::uint64_t round) { service_->inbox().handle_discovery_complete(round); });
   const search_pointer round{new search{std::move(request.question)}, [complete](const search* ended) {
                                complete(std::unique_ptr<const search> { ended } -> question.round);
                              }};
   for (const auto& known : request.known_replicas) {
-    const auto machine = machine_at(registry::decode_replica_endpoints(known.endpoints).value().published.internal);
+    const auto machine = machine_at(registry::decode_replica_report(known.endpoints).value().published.internal);
     round->trails[machine].recorded.push_back(known);
     ask_replica(round, machine);
     ask_locator(round, machine, /*is_configured=*/false);
@@ -148,7 +149,7 @@ void replica_links::discover(replication::discover request) {
 void replica_links::ask_locator(const search_pointer& round, node_index machine, bool is_configured) {
   network_.ask_locator(machine_, machine, strand_.guarded([=, this](const network::replica_list& listed) {
     if (listed && machine == machine_) {
-      service_->handle_contact({.peer = locator_address_of(machine)}, round->question.round);
+      service_->inbox().handle_contact({.peer = locator_address_of(machine)}, round->question.round);
     }
     for (const auto other : listed.value_or(std::vector<node_index>{})) {
       round->trails[other].is_configured |= is_configured;

@@ -69,7 +69,9 @@ class isolated_transport final : public registry::transport {
   void attach(registry::service& service) { service_ = &service; }
 
   void send(replication::outgoing) override {}
-  void discover(replication::discover request) override { service_->handle_discovery_complete(request.question.round); }
+  void discover(replication::discover request) override {
+    service_->inbox().handle_discovery_complete(request.question.round);
+  }
   void forward(replication::peer_id, registry::adapter_registration, registry::registration_done done) override {
     done(unreachable());
   }

@@ -5,6 +5,7 @@
 #include "muster/base/base64.hpp"
 #include "muster/base/json_output.hpp"
 #include "muster/grid/front_end/api/texts.hpp"
+#include "muster/grid/node/protocol/peer_texts.hpp"
 
 namespace muster::apps::operate {
 
@@ -23,11 +24,9 @@ bool is_answered_at_agent(const grid_address& grid, ice::admin_client::purpose u
 }
 
 /// Suggests an upgrade if the replica does not know the route or a parameter, which means that it is older than this
-/// command. Released replicas have no separate code for these cases, so only the text identifies them.
+/// command.
 std::string with_version_hint(const std::string& refusal) {
-  const bool is_not_understood =
-      refusal.starts_with("this replica has no such route") ||
-      (refusal.starts_with("/api/v1/") && refusal.find(" has no parameter ") != refusal.npos);
+  const bool is_not_understood = node_protocol::says_route_is_unknown(refusal);
   return is_not_understood ? fmt::format("the replica is too old for this command; upgrade it ({})", refusal) : refusal;
 }
 
@@ -36,9 +35,7 @@ errc code_of_refusal(const json::value& body) {
     if (field(body, "code") == to_string(code)) return code;
   }
   if (field(body, "reason") == api::already_bootstrapped) return errc::already_exists;
-  // Fall back on the text for release 0.7.0, which sends no `reason` and uses the code `conflict` for every rejected
-  // bootstrap.
-  return field(body, "error").starts_with("the grid is already bootstrapped") ? errc::already_exists : errc::conflict;
+  return node_protocol::says_grid_exists(field(body, "error")) ? errc::already_exists : errc::conflict;
 }
 
 }  // namespace

@@ -2,48 +2,16 @@
 
 #include <algorithm>
 #include <utility>
-#include "muster/base/record_codec.hpp"
+
+#include "muster/grid/catalog/service_format.hpp"
 
 namespace muster::catalog {
 namespace {
 
-/// The versions of the encoding of service records. The second format adds tagged addresses, gRPC checks, and external
-/// hosts. The third adds `agent_only_fields`, and is used only on an agent's disk.
-enum class service_format : std::uint8_t { first = 1, second = 2, third = 3 };
+struct service_writer : basic_service_writer<service_writer> {};
 
-using tagged_addresses = std::map<std::string, tagged_address>;
-
-struct service_writer : record_writer<service_writer> {
-  using record_writer::put;
-
-  void put(const tagged_addresses& addresses) {
-    if (chosen >= service_format::second) record_writer::put(addresses);
-  }
-  void put(const agent_only_fields& fields) {
-    if (chosen >= service_format::third) record_writer::put(fields);
-  }
-
-  service_format chosen{};
-};
-
-struct service_reader : record_reader<service_reader> {
-  using record_reader::get;
-  using record_reader::record_reader;
-
-  void get(health& status) { status = get_enum(in_, health::critical); }
-  void get(check_kind& kind) {
-    kind = get_enum(in_, found >= service_format::third ? check_kind::script : check_kind::external);
-  }
-  void get(adapter_verdict& verdict) { verdict = get_enum(in_, adapter_verdict::gone); }
-  void get(host_role& role) { role = get_enum(in_, host_role::server); }
-  void get(tagged_addresses& addresses) {
-    if (found >= service_format::second) record_reader::get(addresses);
-  }
-  void get(agent_only_fields& fields) {
-    if (found >= service_format::third) record_reader::get(fields);
-  }
-
-  service_format found{};
+struct service_reader : basic_service_reader<service_reader> {
+  using basic_service_reader::basic_service_reader;
 };
 
 bool is_new_check(const service_check& check) { return check.definition.kind > check_kind::maintenance; }
@@ -55,8 +23,9 @@ bool is_new_record(const registration& record) {
 service_format second_if(bool is_needed) { return is_needed ? service_format::second : service_format::first; }
 
 service_format format_for(const registration& record) {
-  const auto needs_third = [](const service_check& check) { return check.definition.at_agent != agent_only_fields{}; };
-  return std::ranges::any_of(record.checks, needs_third) ? service_format::third : second_if(is_new_record(record));
+  const auto is_for_agent = [](const service_check& check) { return check.definition.at_agent != agent_only_fields{}; };
+  return std::ranges::any_of(record.checks, is_for_agent) ? service_format::agent_disk
+                                                          : second_if(is_new_record(record));
 }
 
 template <typename Record>
@@ -131,7 +100,7 @@ hosted hosted_of(host_listing listing) {
 result<host_listing> decode_host(byte_view input) { return decode_versioned<host_listing>("an external node", input); }
 
 result<registration> decode_registration(byte_view input) {
-  return decode_versioned<registration>("an instance of a service", input, service_format::third);
+  return decode_versioned<registration>("an instance of a service", input, service_format::agent_disk);
 }
 
 result<withdrawal> decode_withdrawal(byte_view input) {

@@ -27,7 +27,7 @@ class replica_backend final : public consul_backend {
   void reload(const api::responder& done) override;
   void administer(const api::credentials& sender, const std::string& user, api::request asked,
                   const api::responder& done) override;
-  void start_service(const services::wake_request& wanted) override { replica_.service.start_service(wanted); }
+  void start_service(const services::wake_request& wanted) override { replica_.service.waker().wake(wanted); }
   void edit(const api::credentials& sender, const std::string& user, api::request asked,
             const catalog::service_edit& wanted, const api::responder& done) override;
 

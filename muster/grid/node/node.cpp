@@ -460,9 +460,9 @@ void node::send_reports() {
   auto links = sessions_.open_links();
   node_protocol::node_condition condition{condition_, shared_.drained_at.has_value(), reload_refusal_};
   if (shared_.now >= host_.stuck_at() && !condition_.has_failing_disk()) {
-    condition.daemon.disk_warning = fmt::format(
-        "{}the node is stuck in a file operation or in starting a server; check its disks and network mounts",
-        node_protocol::disk_failure_lead);
+    condition.daemon.disk = {
+        node_protocol::disk_fault::failing,
+        "the node is stuck in a file operation or in starting a server; check its disks and network mounts"};
   }
   const bool has_new_condition = std::exchange(reported_condition_, condition) != condition;
   for (const auto link : links) {

@@ -11,13 +11,8 @@
 #include <IceGrid/AdminTypes.h>
 
 #include "muster/grid/daemon/settings/registry_settings.hpp"
-#include "muster/grid/registry/admin_result.hpp"
-#include "muster/grid/registry/change_queue.hpp"
-#include "muster/grid/registry/disruption_guard.hpp"
-#include "muster/grid/registry/requester.hpp"
+#include "muster/grid/registry/application_changes.hpp"
 #include "muster/grid/registry/rollout_keeper.hpp"
-#include "muster/grid/registry/service.hpp"
-#include "muster/grid/registry/update_policy.hpp"
 
 namespace muster::registry {
 
@@ -59,7 +54,7 @@ class administration : public std::enable_shared_from_this<administration> {
 
   /// Fails with `not_master` unless this replica accepts changes. On a slave, the error message names the master. Each
   /// function that changes objects, adapters or applications calls this first.
-  [[nodiscard]] result<void> may_change() const;
+  [[nodiscard]] result<void> may_change() const { return changes_->may_change(); }
 
   // --- Objects and adapters ---
 
@@ -101,7 +96,7 @@ class administration : public std::enable_shared_from_this<administration> {
   void instantiate_server(const requester& caller, const std::string& application, const std::string& node,
                           IceGrid::ServerInstanceDescriptor instance, done answer);
 
-  [[nodiscard]] rollout_keeper& rollouts() noexcept { return rollouts_; }
+  [[nodiscard]] rollout_keeper& rollouts() noexcept { return *rollouts_; }
 
   /// Returns the stored application. On success, the pointer is never null.
   [[nodiscard]] admin_result<std::shared_ptr<const IceGrid::ApplicationInfo>> application_info(
@@ -170,43 +165,13 @@ class administration : public std::enable_shared_from_this<administration> {
                  admin_answer<node_protocol::file_chunk> answer) const;
 
  private:
-  friend class rollout_driver;
-  friend class rollout_keeper;
-  friend class rollout_view;
-
-  struct application_request {
-    requester caller;
-    std::string application;
-    update_policy policy;
-    change_queue::kind kind;
-    std::function<result<catalog::change>(const published_state&)> make_change;
-    done answer;
-  };
-
-  /// Proposes a change, records it in the `audit_trail`, and logs it if tracing is on for that kind of change.
-  void propose(const requester& caller, catalog::change change, service::change_done answer);
-
   /// Checks that this replica accepts changes, and that the identity is not reserved. `verb` is for the error message:
   /// "adding", "updating" or "removing".
   [[nodiscard]] result<void> may_change_object(const Ice::Identity& id, std::string_view verb) const;
   [[nodiscard]] result<void> may_change_object(const catalog::encoded_proxy& proxy, std::string_view verb) const;
 
-  [[nodiscard]] catalog::edit_stamp make_edit_stamp(const requester& caller) const;
   void change_application(const requester& caller, const std::string& name, catalog::change change,
                           const update_policy& policy, done answer);
-  void enqueue(application_request request);
-  /// If `policy.waits`, wraps `answer` so that it waits until the servers are healthy. Call it before the change.
-  [[nodiscard]] done with_wait(const std::string& name, const update_policy& policy, done answer) const;
-  // Proposes a change of an application when its turn in `queue_` has come. This function and `await_rollout` run on
-  // the strand.
-  void begin_change(const application_request& request);
-  void await_rollout(const std::string& application, const update_policy& policy, replication::serial serial,
-                     done answer);
-
-  /// Wraps `answer`, so that the command is recorded in the `audit_trail` unless it is refused.
-  [[nodiscard]] done with_audit(audit_record record, done answer) const;
-  void command_server(const std::string& id, node_protocol::command command, admin_failure failure_if_refused,
-                      done answer) const;
   void take_restart_steps(const requester& caller, const std::string& id, const update_policy& policy,
                           const done& answer) const;
   /// Sends the drain command to the node, unless it would cause an outage and is not forced. Runs on the strand.
@@ -215,16 +180,14 @@ class administration : public std::enable_shared_from_this<administration> {
   /// Runs `work` on the strand. If the replica has stopped, or `check_command_age` fails, calls `answer` with an error
   /// instead.
   void post(const done& answer, std::function<void()> work);
-  void command_node(const std::string& name, node_protocol::command command, done answer) const;
   void inspect(const process_name& process, node_protocol::inspection request,
                admin_answer<node_protocol::inspection_result> answer) const;
 
   const config::registry_settings& settings_;
   const ports ports_;
-  change_queue queue_;           ///< orders the changes of applications; used only on the strand
+  const std::shared_ptr<application_changes> changes_;
+  const std::shared_ptr<rollout_keeper> rollouts_;
   change_queue token_removals_;  ///< orders the removals of tokens; used only on the strand
-  rollout_keeper rollouts_{*this, ports_.service};
-  disruption_guard disruptions_{ports_.service, rollouts_};
 };
 
 }  // namespace muster::registry

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "muster/grid/registry/administration.hpp"
+#include "muster/grid/registry/node_commands.hpp"
 
 // Calls the admin facets of servers, nodes and replicas, and reads their log files.
 namespace muster::registry {
@@ -33,12 +34,13 @@ bool changes_process(const node_protocol::facet_call& call) {
 void administration::call_facet(const requester& caller, const process_name& process, node_protocol::facet_call call,
                                 admin_answer<node_protocol::facet_reply> answer) const {
   if (changes_process(call)) {
-    auto write_audit = with_audit({.caller = caller,
+    auto write_audit = with_audit(ports_.service,
+                                  {.caller = caller,
                                    .action = "call_facet",
                                    .subject = process.name,
                                    .detail = call.facet + "." + call.operation},
                                   [](const admin_result<void>&) {});
-    answer = [&strand = ports_.service.sessions().strand(), write_audit = std::move(write_audit),
+    answer = [&strand = ports_.service.strand(), write_audit = std::move(write_audit),
               inner_answer = std::move(answer)](const admin_result<node_protocol::facet_reply>& outcome) {
       // Do not audit a call that the process has rejected with an Ice user exception (`is_ok` is false).
       if (!outcome || outcome->is_ok) {

@@ -5,46 +5,13 @@
 #include "muster/grid/catalog/descriptor/plan.hpp"
 #include "muster/grid/registry/administration.hpp"
 #include "muster/grid/registry/command_age.hpp"
+#include "muster/grid/registry/node_commands.hpp"
 #include "muster/grid/registry/server_steps.hpp"
 #include "muster/grid/rollout/obstacle.hpp"
 
 // Requests about nodes and their servers. A slave can answer all of them without the master.
 namespace muster::registry {
 namespace {
-
-admin_result<const catalog::deployed_server*> find_server(const published_state& state, const std::string& id) {
-  if (const auto* server = state.view.state.find_server(id)) return server;
-  return refuse({errc::not_found, fmt::format("no application has a server `{}'", id)}, admin_failure::server_unknown,
-                id);
-}
-
-/// The name of the server's node. Fails if the server's application is invalid. An earlier version of Muster may have
-/// accepted and stored such an application.
-admin_result<std::string> node_of(const published_state& state, const std::string& id) {
-  const auto server = find_server(state, id);
-  if (!server) return tl::unexpected{server.error()};
-  const auto& entry = (*server)->entry;
-  if (!entry.problem.empty()) return refuse({errc::invalid_argument, entry.problem});
-  return entry.node;
-}
-
-tl::unexpected<admin_error> not_installed(const std::string& id, const std::string& node) {
-  return refuse({errc::unavailable,
-                 fmt::format("node `{}' does not have server `{}': a change of its application is "
-                             "in progress, or the installation has failed; see `muster status` and the node's log",
-                             node, id)});
-}
-
-/// Whether the node is active, or is *awaited* (this replica expects its first report within seconds), or is named by
-/// an application. An application's `owned` holds those of its entries that are in effect.
-bool is_known_node(const published_state& state, const std::string& name) {
-  if (state.nodes.nodes.find(name) != nullptr || state.nodes.is_awaited(name)) return true;
-  for (const auto& application : state.view.state.applications()) {
-    const auto& nodes = application.owned->nodes;
-    if (std::ranges::find(nodes, name) != nodes.end()) return true;
-  }
-  return false;
-}
 
 admin_result<node_description> describe_active(const published_state& state, const std::string& name) {
   if (const auto* node = state.nodes.nodes.find(name)) return node_description{node->facts, node->load};
@@ -58,11 +25,7 @@ admin_result<std::string> administration::host_of(const process_name& process) c
   const auto state = ports_.service.current();
   const auto& name = process.name;
   if (process.kind == process_kind::server) return node_of(*state, name);
-  if (process.kind == process_kind::node) {
-    if (is_known_node(*state, name)) return name;
-    return refuse({errc::not_found, fmt::format("no node `{}' is connected or named by an application", name)},
-                  admin_failure::node_unknown, name);
-  }
+  if (process.kind == process_kind::node) return check_known_node(*state, name).map([&] { return name; });
   if (auto meant = state->replica_meant_by(name);
       meant == settings_.replica_name || state->replicas->find(meant) != nullptr)
     return meant;
@@ -108,25 +71,23 @@ void administration::server_status(const std::string& id, admin_answer<node_prot
 }
 
 void administration::start_server(const requester& caller, const std::string& id, done answer) const {
-  command_server(id, node_protocol::start_server{id}, admin_failure::server_not_started,
-                 with_audit({caller, "start_server", id}, std::move(answer)));
+  registry::start_server(ports_.service, caller, id, std::move(answer));
 }
 
 void administration::stop_server(const requester& caller, const std::string& id, done answer) const {
-  command_server(id, node_protocol::stop_server{id}, admin_failure::server_not_stopped,
-                 with_audit({caller, "stop_server", id}, std::move(answer)));
+  registry::stop_server(ports_.service, caller, id, std::move(answer));
 }
 
 void administration::restart_server(const requester& caller, const std::string& id, const update_policy& policy,
                                     const done& answer) {
   post(answer, [=, this] {
     const rollout::disruption wanted{rollout::disruption::kind::restart, {id}};
-    if (const auto found = disruptions_.outages(wanted); !found.empty() && !policy.allows_down_nodes) {
+    if (const auto found = rollouts_->disruptions().outages(wanted); !found.empty() && !policy.allows_down_nodes) {
       return answer(refuse({errc::conflict, to_string(rollout::obstacle{found.front()})}));
     }
-    const auto held = disruptions_.reserve(wanted);
+    const auto held = rollouts_->disruptions().reserve(wanted);
     take_restart_steps(caller, id, policy, [self = shared_from_this(), held, answer](const auto& outcome) {
-      self->ports_.service.sessions().strand().post([self, held] { self->disruptions_.release(held); });
+      self->ports_.service.strand().post([self, held] { self->rollouts_->disruptions().release(held); });
       answer(outcome);
     });
   });
@@ -150,7 +111,7 @@ void administration::take_restart_steps(const requester& caller, const std::stri
   const auto start = unless_failed([=] { self->start_server(caller, id, accepting_conflict(check)); });
   const auto stop = [=] {
     // Check again for an outage, because the service's other instances may have failed during the rolling delay.
-    const auto found = self->disruptions_.outages({rollout::disruption::kind::restart, {id}});
+    const auto found = self->rollouts_->disruptions().outages({rollout::disruption::kind::restart, {id}});
     if (found.empty() || policy.allows_down_nodes) return self->stop_server(caller, id, accepting_conflict(start));
     reinstate(self->ports_.service, id, policy.rolling_delay.value(), [=] {
       answer(refuse({errc::conflict, to_string(rollout::obstacle{found.front()})}));
@@ -164,27 +125,14 @@ void administration::take_restart_steps(const requester& caller, const std::stri
 
 void administration::signal_server(const requester& caller, const std::string& id, const std::string& signal,
                                    done answer) const {
-  command_server(id, node_protocol::signal_server{id, signal}, admin_failure::server_not_signalled,
-                 with_audit({caller, "signal_server", id, signal}, std::move(answer)));
+  command_server(ports_.service, id, node_protocol::signal_server{id, signal}, admin_failure::server_not_signalled,
+                 with_audit(ports_.service, {caller, "signal_server", id, signal}, std::move(answer)));
 }
 
 void administration::enable_server(const requester& caller, const std::string& id, bool is_enabled, done answer) const {
-  command_server(id, node_protocol::enable_server{id, is_enabled}, admin_failure::refused,
-                 with_audit({caller, is_enabled ? "enable_server" : "disable_server", id}, std::move(answer)));
-}
-
-void administration::command_server(const std::string& id, node_protocol::command command,
-                                    admin_failure failure_if_refused, done answer) const {
-  const auto node = node_of(*ports_.service.current(), id);
-  if (!node) return answer(tl::unexpected{node.error()});
-  auto on_reply = [id, name = *node, failure_if_refused,
-                   answer = std::move(answer)](const deployment::request_outcome& outcome) {
-    if (outcome) return answer({});
-    const auto& [origin, cause] = outcome.error();
-    if (origin != deployment::failure_origin::node) return answer(refuse(cause, admin_failure::node_unreachable, name));
-    answer(cause.code == errc::not_found ? not_installed(id, name) : refuse(cause, failure_if_refused, id));
-  };
-  ports_.service.nodes().send_promptly(*node, std::move(command), std::move(on_reply));
+  command_server(
+      ports_.service, id, node_protocol::enable_server{id, is_enabled}, admin_failure::refused,
+      with_audit(ports_.service, {caller, is_enabled ? "enable_server" : "disable_server", id}, std::move(answer)));
 }
 
 // --- Nodes ---
@@ -220,11 +168,12 @@ void administration::query_node_load(const std::string& name, admin_answer<node_
 }
 
 void administration::ping_node(const std::string& name, done answer) const {
-  command_node(name, node_protocol::ping_node{}, std::move(answer));
+  command_node(ports_.service, name, node_protocol::ping_node{}, std::move(answer));
 }
 
 void administration::shut_down_node(const requester& caller, const std::string& name, done answer) const {
-  command_node(name, node_protocol::shut_down_node{}, with_audit({caller, "shut_down_node", name}, std::move(answer)));
+  command_node(ports_.service, name, node_protocol::shut_down_node{},
+               with_audit(ports_.service, {caller, "shut_down_node", name}, std::move(answer)));
 }
 
 void administration::drain_node(const requester& caller, const std::string& name, node_protocol::drain_node command,
@@ -239,29 +188,30 @@ void administration::drain_node(const requester& caller, const std::string& name
   // A request to resume the node is also posted to the strand, so that it cannot overtake an earlier drain.
   post(answer, [=, this] {
     if (command.is_drained) return begin_drain(caller, name, command, is_forced, answer);
-    command_node(name, command, with_audit({caller, "resume_node", name}, answer));
+    command_node(ports_.service, name, command, with_audit(ports_.service, {caller, "resume_node", name}, answer));
   });
 }
 
 void administration::begin_drain(const requester& caller, const std::string& name, node_protocol::drain_node command,
                                  bool is_forced, const done& answer) {
   const auto state = ports_.service.current();
-  rollout::disruption wanted{rollout::disruption::kind::removal, rollouts_.servers_bound_for(name)};
+  rollout::disruption wanted{rollout::disruption::kind::removal, rollouts_->servers_bound_for(name)};
   for (const auto& server : state->client_view().state.servers()) {
     if (server.entry.node == name) wanted.servers.insert(server.entry.id);
   }
   std::vector<std::string> outages;
-  for (const auto& found : disruptions_.outages(wanted)) outages.push_back(to_string(found));
+  for (const auto& found : rollouts_->disruptions().outages(wanted)) outages.push_back(to_string(found));
   if (!outages.empty() && !is_forced) {
     return answer(
         refuse({errc::conflict, fmt::format("node '{}' is not drained, because {}; to drain it anyway, use --force",
                                             name, join_truncated(outages, ", and "))}));
   }
-  const auto release = [owner = weak_from_this(), held = disruptions_.reserve(std::move(wanted), name)](const auto&) {
-    if (const auto self = owner.lock()) self->disruptions_.release(held);
+  const auto release = [owner = weak_from_this(),
+                        held = rollouts_->disruptions().reserve(std::move(wanted), name)](const auto&) {
+    if (const auto self = owner.lock()) self->rollouts_->disruptions().release(held);
   };
   const auto conclude = [&replica = ports_.service, name, release, answer](const admin_result<void>& outcome) {
-    replica.sessions().strand().post([&replica, name, release, outcome] {
+    replica.strand().post([&replica, name, release, outcome] {
       if (outcome) return release(outcome);
       // The drain has failed, but if the node's disk hangs, it will still take effect when the disk recovers. So keep
       // counting the node's servers as about to stop until the disk works.
@@ -270,25 +220,17 @@ void administration::begin_drain(const requester& caller, const std::string& nam
     });
     answer(outcome);
   };
-  command_node(name, command, with_audit({caller, "drain_node", name}, conclude));
+  command_node(ports_.service, name, command, with_audit(ports_.service, {caller, "drain_node", name}, conclude));
 }
 
 void administration::post(const done& answer, std::function<void()> work) {
-  auto& strand = ports_.service.sessions().strand();
+  auto& strand = ports_.service.strand();
   const auto run = [self = shared_from_this(), &strand, asked_at = strand.now(), answer, work = std::move(work)] {
     const auto is_recent = check_command_age(strand.now() - asked_at);
     is_recent ? work() : answer(refuse(is_recent.error()));
   };
   if (strand.post(run)) return;
   answer(refuse({errc::unavailable, "this replica is shutting down"}));
-}
-
-void administration::command_node(const std::string& name, node_protocol::command command, done answer) const {
-  if (const auto host = host_of({process_kind::node, name}); !host) return answer(tl::unexpected{host.error()});
-  ports_.service.nodes().send_promptly(
-      name, std::move(command), [name, answer = std::move(answer)](const auto& outcome) {
-        outcome ? answer({}) : answer(refuse(outcome.error().cause, admin_failure::node_unreachable, name));
-      });
 }
 
 }  // namespace muster::registry

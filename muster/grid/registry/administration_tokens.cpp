@@ -18,7 +18,7 @@ bool is_last_of_administrators(const catalog::token_map& stored, const std::stri
 
 void administration::add_token(const requester& caller, catalog::access_token token, done answer) {
   if (const auto allowed = may_change(); !allowed) return answer(refuse(allowed.error()));
-  propose(caller, catalog::put_token{std::move(token)}, [answer = std::move(answer)](const auto& outcome) {
+  changes_->propose(caller, catalog::put_token{std::move(token)}, [answer = std::move(answer)](const auto& outcome) {
     outcome ? answer({}) : answer(refuse(outcome.error()));
   });
 }
@@ -28,7 +28,7 @@ void administration::remove_token(const requester& caller, const std::string& na
   const auto finish = [this, answer](const result<replication::serial>& outcome) {
     outcome ? answer({}) : answer(refuse(outcome.error()));
     // Post to the strand, because `propose` may report a failure on another thread.
-    ports_.service.sessions().strand().post([this] { token_removals_.finish(); });
+    ports_.service.strand().post([this] { token_removals_.finish(); });
   };
   const auto begin = [this, caller, name, finish] {
     // Keep at least one token. If none were left, the master would store the token from `FirstTokenFile` again, and
@@ -40,9 +40,9 @@ void administration::remove_token(const requester& caller, const std::string& na
                          "`muster token create NAME --right admin`",
                          name));
     }
-    propose(caller, catalog::remove_token{name}, finish);
+    changes_->propose(caller, catalog::remove_token{name}, finish);
   };
-  const auto posted = ports_.service.sessions().strand().try_post([self = shared_from_this(), begin, answer] {
+  const auto posted = ports_.service.strand().try_post([self = shared_from_this(), begin, answer] {
     const auto queued = self->token_removals_.push(change_queue::kind::exclusive, begin);
     if (!queued) answer(refuse(queued.error()));
   });

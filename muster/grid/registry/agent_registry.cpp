@@ -38,6 +38,24 @@ void agent_registry::serve() {
   }
 }
 
+void agent_registry::retire(const std::string& name, std::function<void(const result<void>&)> done) {
+  ports_.strand.post([this, name, done = std::move(done)] {
+    const auto state = ports_.publisher.current();
+    const auto* node = state->nodes.activity.nodes.find(name);
+    if (node != nullptr && node->presence == locator::node_presence::responsive) {
+      return done(fail(errc::conflict, "node '{}' is running, so it cannot be forgotten; stop it first", name));
+    }
+    for (const auto& server : state->view.state.servers()) {
+      if (server.entry.node != name) continue;
+      return done(fail(errc::conflict,
+                       "server '{}' is deployed on node '{}'; move or remove that server before you forget the node",
+                       server.id(), name));
+    }
+    // Answer after this turn has published the change.
+    ports_.strand.post([done, outcome = roster_.forget(name)] { done(outcome); });
+  });
+}
+
 void agent_registry::update_facts(const published_state& state) {
   if (!tokens_.is_same_as(state.view.state.tokens())) {
     tokens_ = state.view.state.tokens();

@@ -56,6 +56,9 @@ class agent_registry {
   void publish();
   /// Sends the changes of the published state to the agents.
   void serve();
+  /// Makes all replicas forget a missing agent. Fails with `not_found`, or with `conflict` while the agent answers or a
+  /// server is deployed on it. Any thread may call it.
+  void retire(const std::string& name, std::function<void(const result<void>&)> done);
 
   [[nodiscard]] roster_keeper& roster() noexcept { return roster_; }
   [[nodiscard]] bool awaits_agents() const noexcept { return hub_.reports().awaits_agents(); }

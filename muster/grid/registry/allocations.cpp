@@ -77,7 +77,7 @@ void allocations::await_change(replication::serial serial, std::function<void()>
 }
 
 result<void> allocations::check_session_and_refresh(session::session_id id) {
-  if (!is_acting_master(*ports_.states.current())) return fail(error{errc::not_master, not_master_message});
+  if (!is_acting_master(*ports_.current())) return fail(error{errc::not_master, not_master_message});
   if (!clients_.contains(id)) return fail(errc::unavailable, "session destroyed");
   refresh_table();
   return {};
@@ -104,12 +104,12 @@ void allocations::end_all_sessions(const std::string& reason) {
 
 void allocations::turn() {
   if (clients_.empty()) return;
-  if (!is_acting_master(*ports_.states.current())) return end_all_sessions(not_master_message);
+  if (!is_acting_master(*ports_.current())) return end_all_sessions(not_master_message);
   if (offered_state_) refresh_table();
 }
 
 void allocations::refresh_table() {
-  const auto previous = std::exchange(offered_state_, ports_.states.current());
+  const auto previous = std::exchange(offered_state_, ports_.current());
   if (!previous || !have_same_offer(previous->view, offered_state_->view)) {
     table_.handle_offer(offer_of(offered_state_->view));
   }
@@ -170,8 +170,7 @@ bytes allocations::proxy_of(const Ice::Identity& id) const {
 void allocations::start_server(session::session_id caller, const Ice::Identity& id, allocate_done done) {
   const auto* server = find_session_server(offered_state_->view.state, table_.server_of(id));
   if (server == nullptr) return done(proxy_of(id));
-  if (const auto state = ports_.states.current();
-      state->is_moving && state->nodes.nodes.find(server->node) == nullptr) {
+  if (const auto state = ports_.current(); state->is_moving && state->nodes.nodes.find(server->node) == nullptr) {
     ports_.strand.post([this, caller, id] { release_now(caller, id, [](const result<void>&) {}); });
     return done(fail(errc::unavailable,
                      "server '{}' cannot start for a session until node '{}' has been migrated from IceGrid",
@@ -193,7 +192,7 @@ result<bytes> allocations::finish_start(session::session_id caller, const Ice::I
                 "the session ended");
   }
   if (outcome || outcome.error().origin == deployment::failure_origin::node) return proxy_of(id);
-  const auto state = ports_.states.current();
+  const auto state = ports_.current();
   const auto* server = state->nodes.servers.find(table_.server_of(id));
   if (server == nullptr || server->status.pid == 0) return proxy_of(id);
   ports_.strand.post([this, caller, id] { release_now(caller, id, [](const result<void>&) {}); });

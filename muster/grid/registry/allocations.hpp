@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "muster/grid/registry/node_registry.hpp"
-#include "muster/grid/registry/publisher.hpp"
+#include "muster/grid/registry/published_state.hpp"
 #include "muster/grid/registry/session/allocation_table.hpp"
 #include "muster/grid/registry/session/router_filter.hpp"
 #include "muster/grid/registry/session_registry.hpp"
@@ -27,7 +27,7 @@ class allocations {
  public:
   struct ports {
     executor& strand;
-    const publisher& states;
+    state_source current;
     session_registry& sessions;
     node_registry& nodes;
     metrics::registry_metrics& metrics;

@@ -9,18 +9,12 @@
 
 namespace muster::registry {
 
-class service;
-
 /// A replica's data at one moment. It shares its memory with the live catalog.
 struct backup {
   replication::durable_meta meta;
   catalog::state state;
   trust::revocations revoked{};
 };
-
-/// Takes a snapshot of the replica's data. Without `may_be_stale`, fails unless a barrier confirms that the replica is
-/// the master. `done` runs on the replica's strand.
-void take_backup(service& replica, bool may_be_stale, const std::function<void(result<backup>)>& done);
 
 /// Serializes the catalog's rows into one byte stream, which may be split into chunks at any position. Each row
 /// consists of a table number, a key and a value. The last row has the table number 0, and its key is the sum of the

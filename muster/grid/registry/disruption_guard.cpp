@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "muster/grid/registry/protected_services.hpp"
+#include "muster/grid/registry/rollout_keeper.hpp"
 
 namespace muster::registry {
 

@@ -5,10 +5,13 @@
 #include <string>
 #include <vector>
 
-#include "muster/grid/registry/rollout_keeper.hpp"
+#include "muster/grid/registry/service.hpp"
 #include "muster/grid/rollout/disruption.hpp"
 
 namespace muster::registry {
+
+class rollout_driver;
+class rollout_keeper;
 
 /// Keeps concurrent drains, restarts and rollouts from stopping the last instance of a service. It tracks the servers
 /// that they are about to stop, and passes those to `rollout::find_outages`. Use it only on the strand.

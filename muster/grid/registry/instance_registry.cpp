@@ -9,7 +9,7 @@ namespace {
 
 /// Returns the address at which other machines reach the caller. A caller on loopback runs on the master's machine, so
 /// it gets the master's published address.
-std::string public_address_of(const requester& caller, const replica_endpoints& master) {
+std::string public_address_of(const requester& caller, const replica_report& master) {
   auto host = caller.host();
   if (host != "127.0.0.1" && host != "::1") return host.substr(0, host.find('%'));
   for (const auto& endpoint : ip_endpoints_of(master.published.client.view())) {
@@ -44,7 +44,7 @@ void instance_registry::answer_after_barrier(result<void> answer, const edit_don
 bool instance_registry::is_unsure_about(const catalog::service_edit& edit) const {
   const auto* report = std::get_if<catalog::report_check>(&edit);
   if (report == nullptr || unsure_.empty()) return false;
-  const auto state = ports_.publisher.current();
+  const auto state = ports_.current();
   return unsure_.contains(state->view.state.services().find_owner_of_check(report->id)->instance.id);
 }
 
@@ -58,17 +58,17 @@ result<void> instance_registry::admit(const requester& caller, catalog::service_
   if (auto* added = std::get_if<catalog::put_check>(&wanted)) return admit(caller, added->check.definition);
   if (is_external(wanted)) return admit_external(wanted);
   auto* registered = std::get_if<catalog::register_instance>(&wanted);
-  if (registered == nullptr) return services::check_report(ports_.publisher.current()->view.state, wanted);
+  if (registered == nullptr) return services::check_report(ports_.current()->view.state, wanted);
   auto& record = registered->wanted;
   if (caller.is_proxied && record.instance.address.empty()) {
     return fail(errc::invalid_argument,
                 "an HTTP proxy hides the caller's address, so the registration must include the instance's address");
   }
-  record.caller = public_address_of(caller, ports_.publisher.own_endpoints());
+  record.caller = public_address_of(caller, *ports_.current()->own_report);
   if (auto valid = check_rules(record); !valid) return valid;
   // Reject a name that a deployed application uses. If a deployment takes the name between this check and the commit,
   // no harm is done: lookups then leave the registered instance out.
-  if (auto is_free = ports_.publisher.current()->services.claims.check(record); !is_free) return is_free;
+  if (auto is_free = ports_.current()->services.claims.check(record); !is_free) return is_free;
   for (auto& check : record.checks) {
     if (auto admitted = admit(caller, check.definition); !admitted) return admitted;
   }
@@ -76,7 +76,7 @@ result<void> instance_registry::admit(const requester& caller, catalog::service_
 }
 
 result<void> instance_registry::admit_external(catalog::service_edit& wanted) const {
-  const auto state = ports_.publisher.current();
+  const auto state = ports_.current();
   if (auto* added = std::get_if<catalog::register_external>(&wanted)) {
     if (!added->instance) return {};
     added->instance->caller = added->host.address;
@@ -109,10 +109,10 @@ result<void> instance_registry::admit(const requester& caller, catalog::check_de
   // Validate the target now only if it is an IP address. A host name's addresses are validated each time the health
   // check runs.
   const auto address = config::parse_ip_address(target->host);
-  const auto state = ports_.publisher.current();
+  const auto state = ports_.current();
   check.origin = services::origin_of(caller.is_proxied ? "" : caller.host(), *own);
   const auto* receiver = state->replicas->find(caller.replica);
-  if (receiver == nullptr && !check.origin.machine.empty()) receiver = &ports_.publisher.own_endpoints();
+  if (receiver == nullptr && !check.origin.machine.empty()) receiver = state->own_report.get();
   if (receiver != nullptr && address && address->is_loopback()) {
     check.origin = loopback_checks::origin_at(*receiver);
     return services::may_call(*address, services::origin_of("127.0.0.1", *own), *own, settings_);
@@ -121,14 +121,14 @@ result<void> instance_registry::admit(const requester& caller, catalog::check_de
     // Store the caller's public address, so that a later master on another machine still recognises the caller's
     // machine.
     check.origin.address =
-        address && own->has(*address) ? target->host : public_address_of(caller, ports_.publisher.own_endpoints());
+        address && own->has(*address) ? target->host : public_address_of(caller, *ports_.current()->own_report);
   }
   return address ? services::may_call(*address, check.origin, *own, settings_) : result<void>{};
 }
 
 void instance_registry::propose(const requester& caller, services::proposal proposed, edit_done done) {
   const catalog::change change = catalog::change_services{ports_.wall_clock_ms(), proposed.edit};
-  const bool is_news = !changes_nothing(ports_.publisher.current()->view.state, change);
+  const bool is_news = !changes_nothing(ports_.current()->view.state, change);
   ports_.propose(change, [this, is_news, record = audit_record_of(caller, change), proposed = std::move(proposed),
                           done = std::move(done)](const result<replication::serial>& outcome) {
     monitor_.handle_outcome(proposed, outcome.has_value(), ports_.strand.now());
@@ -145,7 +145,7 @@ void instance_registry::tick(instant now) {
 }
 
 void instance_registry::follow_state() {
-  const auto state = ports_.publisher.current();
+  const auto state = ports_.current();
   monitor_.handle_state(state->view.state, state->accepts_changes, ports_.strand.now());
 }
 

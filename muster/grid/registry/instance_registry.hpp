@@ -9,7 +9,7 @@
 #include "muster/base/executor.hpp"
 #include "muster/grid/registry/audit_trail.hpp"
 #include "muster/grid/registry/loopback_checks.hpp"
-#include "muster/grid/registry/publisher.hpp"
+#include "muster/grid/registry/published_state.hpp"
 #include "muster/grid/services/monitor.hpp"
 
 namespace muster::registry {
@@ -20,7 +20,7 @@ class instance_registry {
  public:
   struct ports {
     executor& strand;
-    const registry::publisher& publisher;
+    state_source current;
     audit_trail& audit;
     registry::prober* prober;  ///< if null, only TTL checks work
     std::function<void(const catalog::change&, replication_driver::change_done)> propose;
@@ -58,7 +58,7 @@ class instance_registry {
   const config::service_settings settings_;
   const ports ports_;
   services::monitor monitor_{settings_};
-  loopback_checks checks_{ports_.strand, ports_.publisher, ports_.inspections, ports_.prober};
+  loopback_checks checks_{ports_.strand, ports_.current, ports_.inspections, ports_.prober};
   std::set<std::string> unsure_;  ///< the instances with a change that is stored here, but perhaps not acknowledged
 };
 

@@ -34,13 +34,13 @@ std::optional<services::probe_outcome> from_reply(const result<node_protocol::in
 
 }  // namespace
 
-loopback_checks::loopback_checks(executor& strand, const publisher& published, replica_inspections& inspections,
+loopback_checks::loopback_checks(executor& strand, state_source current, replica_inspections& inspections,
                                  prober* runner)
-    : strand_{strand}, publisher_{published}, inspections_{inspections}, prober_{runner} {
+    : strand_{strand}, current_{std::move(current)}, inspections_{inspections}, prober_{runner} {
   inspections_.offer_checks(std::bind_front(&loopback_checks::run_for_master, this));
 }
 
-catalog::check_origin loopback_checks::origin_at(const replica_endpoints& replica) {
+catalog::check_origin loopback_checks::origin_at(const replica_report& replica) {
   return {fmt::format("{}{}", runner_prefix, replica.published.name), replica.host};
 }
 
@@ -48,7 +48,7 @@ void loopback_checks::run(const services::probe& wanted, const probe_done& done)
   const auto& origin = wanted.check.origin.address;
   if (!origin.starts_with(runner_prefix)) return prober_->run(wanted, done);
   const auto replica = origin.substr(runner_prefix.size());
-  replica == publisher_.own_endpoints().published.name ? run_here(wanted, done) : run_at(replica, wanted, done);
+  replica == current_()->own_report->published.name ? run_here(wanted, done) : run_at(replica, wanted, done);
 }
 
 void loopback_checks::run_at(const std::string& replica, const services::probe& wanted, const probe_done& done) {
@@ -64,7 +64,7 @@ void loopback_checks::run_at(const std::string& replica, const services::probe& 
 
 void loopback_checks::run_without(const std::string& replica, const services::probe& wanted, const probe_done& done) {
   const auto now = strand_.now();
-  const auto state = publisher_.current();
+  const auto state = current_();
   const auto* owner = state->view.state.services().find_owner_of_check(wanted.check.id);
   if (now < missed_since_.try_emplace(replica, now).first->second + runner_absence_max && owner != nullptr) {
     const auto& last = owner->find_check(wanted.check.id)->last;
@@ -75,11 +75,11 @@ void loopback_checks::run_without(const std::string& replica, const services::pr
 }
 
 void loopback_checks::run_for_master(const std::string& check_id, const node_protocol::inspection_done& done) {
-  const auto state = publisher_.current();
+  const auto state = current_();
   const auto* owner = state->view.state.services().find_owner_of_check(check_id);
   auto check = owner != nullptr ? owner->find_check(check_id)->definition : catalog::check_definition{};
   const auto target = target_of(check);
-  if (!target || prober_ == nullptr || check.origin.address != origin_at(publisher_.own_endpoints()).address) {
+  if (!target || prober_ == nullptr || check.origin.address != origin_at(*state->own_report).address) {
     return done(fail(
         errc::not_found,
         "this replica does not run the check '{}', because the check is unknown here or assigned to another replica",

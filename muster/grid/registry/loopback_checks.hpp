@@ -6,7 +6,7 @@
 #include <string_view>
 #include "muster/base/executor.hpp"
 #include "muster/grid/registry/prober.hpp"
-#include "muster/grid/registry/publisher.hpp"
+#include "muster/grid/registry/published_state.hpp"
 #include "muster/grid/registry/replica_inspections.hpp"
 
 namespace muster::registry {
@@ -19,10 +19,10 @@ class loopback_checks {
   using probe_done = std::function<void(services::probe_outcome)>;
 
   /// `runner` runs the health checks on this machine. It is null if this replica cannot run any.
-  loopback_checks(executor& strand, const publisher& published, replica_inspections& inspections, prober* runner);
+  loopback_checks(executor& strand, state_source current, replica_inspections& inspections, prober* runner);
 
   /// Returns the value of a check's `origin` field that assigns the check to `replica`.
-  [[nodiscard]] static catalog::check_origin origin_at(const replica_endpoints& replica);
+  [[nodiscard]] static catalog::check_origin origin_at(const replica_report& replica);
 
   /// Runs any probe, here or at the replica that its origin names. Calls `done` once, on any thread.
   void run(const services::probe& wanted, const probe_done& done);
@@ -34,7 +34,7 @@ class loopback_checks {
   void run_here(services::probe wanted, const probe_done& done);
 
   executor& strand_;
-  const publisher& publisher_;
+  const state_source current_;
   replica_inspections& inspections_;
   prober* prober_;
   std::map<std::string, instant> missed_since_;  ///< when each replica first failed to answer, by name

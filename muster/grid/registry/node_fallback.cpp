@@ -41,11 +41,11 @@ void ask_next_node(node_registry& nodes, const std::shared_ptr<node_search>& sea
 }
 
 registration_done with_node_search(node_protocol::command registration, const std::string& only_node,
-                                   const publisher& states, node_registry& nodes, registration_done done) {
-  return [registration = std::move(registration), only_node, &states, &nodes,
+                                   const state_source& current, node_registry& nodes, registration_done done) {
+  return [registration = std::move(registration), only_node, current, &nodes,
           done = std::move(done)](const registration_outcome& outcome) {
     if (outcome) return done(outcome);
-    node_search search{registration, nodes_that_may_be_ahead(states.current()->nodes), outcome, done};
+    node_search search{registration, nodes_that_may_be_ahead(current()->nodes), outcome, done};
     std::erase_if(search.remaining_nodes, [&](const auto& node) { return !only_node.empty() && node != only_node; });
     ask_next_node(nodes, std::make_shared<node_search>(std::move(search)));
   };
@@ -54,20 +54,20 @@ registration_done with_node_search(node_protocol::command registration, const st
 }  // namespace
 
 registration_done with_node_fallback(const adapter_registration& registration, const std::string& only_node,
-                                     const publisher& states, node_registry& nodes, registration_done done) {
+                                     const state_source& current, node_registry& nodes, registration_done done) {
   // A null proxy unregisters the adapter. Such a request is not passed to the nodes: it may come from the server's old
   // process after a new one has started, and must not remove the new process's endpoints.
   if (registration.proxy.is_null()) return done;
   // The server id is empty, so the node looks for the server that has this adapter.
   return with_node_search(node_protocol::register_adapter{"", registration.adapter_id, registration.proxy}, only_node,
-                          states, nodes, std::move(done));
+                          current, nodes, std::move(done));
 }
 
 registration_done with_node_fallback(const process_registration& registration, const std::string& only_node,
-                                     const publisher& states, node_registry& nodes, registration_done done) {
+                                     const state_source& current, node_registry& nodes, registration_done done) {
   if (registration.process.is_null()) return done;
   return with_node_search(node_protocol::register_process{registration.server_id, registration.process}, only_node,
-                          states, nodes, std::move(done));
+                          current, nodes, std::move(done));
 }
 
 }  // namespace muster::registry

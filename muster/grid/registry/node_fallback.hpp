@@ -1,7 +1,7 @@
 #pragma once
 
 #include "muster/grid/registry/node_registry.hpp"
-#include "muster/grid/registry/publisher.hpp"
+#include "muster/grid/registry/published_state.hpp"
 #include "muster/grid/registry/registration.hpp"
 
 namespace muster::registry {
@@ -12,10 +12,10 @@ namespace muster::registry {
 /// starting a server, or runs a server that the slave's catalog does not assign to it. `done` gets the refusal only if
 /// none of these nodes accepts. If `only_node` is set, only that node is tried. Any thread may call the wrapper.
 [[nodiscard]] registration_done with_node_fallback(const adapter_registration& registration,
-                                                   const std::string& only_node, const publisher& states,
+                                                   const std::string& only_node, const state_source& current,
                                                    node_registry& nodes, registration_done done);
 [[nodiscard]] registration_done with_node_fallback(const process_registration& registration,
-                                                   const std::string& only_node, const publisher& states,
+                                                   const std::string& only_node, const state_source& current,
                                                    node_registry& nodes, registration_done done);
 
 }  // namespace muster::registry

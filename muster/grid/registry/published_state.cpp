@@ -12,7 +12,7 @@ result<void> published_state::check_master_runs(catalog::release needed) const {
 }
 namespace {
 
-std::string client_address_of(const replica_endpoints* replica) {
+std::string client_address_of(const replica_report* replica) {
   const auto endpoints =
       replica != nullptr ? ip_endpoints_of(replica->published.client.view()) : std::vector<catalog::ip_endpoint>{};
   if (endpoints.empty()) return "";

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -11,7 +12,7 @@
 #include "muster/grid/daemon/settings/registry_settings.hpp"
 #include "muster/grid/deployment/grid_state.hpp"
 #include "muster/grid/locator/view.hpp"
-#include "muster/grid/registry/replica_endpoints.hpp"
+#include "muster/grid/registry/replica_report.hpp"
 #include "muster/grid/replication/protocol/messages.hpp"
 #include "muster/grid/services/cluster_state.hpp"
 #include "muster/grid/services/picture.hpp"
@@ -39,9 +40,9 @@ struct database_past {
 /// The replicas that serve clients now. This replica is listed even if it does not serve yet. The master comes first if
 /// there is one.
 struct replica_list {
-  std::vector<replica_endpoints> replicas;
+  std::vector<replica_report> replicas;
 
-  [[nodiscard]] const replica_endpoints* find(std::string_view name) const noexcept {
+  [[nodiscard]] const replica_report* find(std::string_view name) const noexcept {
     for (const auto& replica : replicas) {
       if (replica.published.name == name) return &replica;
     }
@@ -57,7 +58,8 @@ struct published_state {
   /// such servers.
   std::shared_ptr<const locator::view> view_with_kept;
   deployment::grid_state nodes;
-  std::shared_ptr<const replica_list> replicas;  ///< never null
+  std::shared_ptr<const replica_report> own_report;  ///< never null
+  std::shared_ptr<const replica_list> replicas;      ///< never null
   /// This replica and the other replicas that it remembers. Never null while `accepts_changes` is true.
   std::shared_ptr<const std::vector<node_protocol::member>> members;
   replication::role role{replication::role::slave};
@@ -138,6 +140,9 @@ struct published_state {
     return std::nullopt;
   }
 };
+
+/// Returns the latest published state, which is never null. Any thread may call it.
+using state_source = std::function<std::shared_ptr<const published_state>()>;
 
 /// The state as Consul's clients see it.
 [[nodiscard]] services::picture picture_of(const published_state& state);

@@ -1,11 +1,7 @@
 #include "muster/grid/registry/publisher.hpp"
 
-#include <algorithm>
 #include <utility>
 #include <vector>
-
-#include "muster/grid/catalog/release.hpp"
-#include "muster/grid/daemon/settings/registry_settings.hpp"
 
 namespace muster::registry {
 namespace {
@@ -30,40 +26,28 @@ bool is_shown_as_master(const replication::replica& replica) {
 
 catalog::encoded_proxy better_replica_of(const replication::replica& replica) {
   const auto& better = replica.better_replica();
-  if (!better) return {};
-  return decode_replica_endpoints(better->endpoints).value_or(replica_endpoints{}).published.client;
+  return better ? client_endpoints_in(better->endpoints) : catalog::encoded_proxy{};
 }
 
 }  // namespace
 
-publisher::publisher(std::string instance_name, replica_endpoints endpoints, const replication_driver& driver,
-                     event_log& log, std::function<std::int64_t()> wall_clock_ms,
-                     const config::service_settings& service_settings)
-    : instance_name_{std::move(instance_name)},
-      name_{endpoints.published.name},
-      own_endpoints_{std::move(endpoints)},
-      driver_{driver},
-      log_{log},
-      wall_clock_ms_{std::move(wall_clock_ms)},
+publisher::publisher(options settings, ports dependencies)
+    : instance_name_{std::move(settings.instance_name)},
+      name_{settings.own_report.published.name},
+      strand_{dependencies.strand},
+      driver_{dependencies.driver},
+      log_{dependencies.log},
+      wall_clock_ms_{std::move(dependencies.wall_clock_ms)},
+      directory_{std::move(settings.own_report)},
       builtins_{std::make_shared<const locator::well_known>()},
-      replicas_{std::make_shared<const replica_list>()},
-      services_{wall_clock_ms_(), service_settings} {}
+      services_{wall_clock_ms_(), settings.services} {
+  if (settings.is_moving) move_trouble_.emplace();
+}
 
 void publisher::start(observer on_published) {
   on_published_ = std::move(on_published);
-  const auto& known_replicas = driver_.replica().known_replicas();
-  // Guess which replica was the last master, because that is not stored. Begin with the replica that has the master's
-  // default name, which is right unless there was a promotion.
-  if (std::ranges::find(known_replicas, config::master_replica_name, &replication::replica_info::name) !=
-      known_replicas.end()) {
-    last_master_name_ = config::master_replica_name;
-  }
-  // Improve the guess of the last master: only a master announces a list of slaves. If several replicas have done so,
-  // take the one whose announcement changed most recently, which comes last.
-  for (const auto& known : known_replicas) {
-    const bool was_master = !decode_replica_endpoints(known.endpoints).value_or(replica_endpoints{}).slaves.empty();
-    if (was_master && driver_.replica().meta().last_role == replication::role::slave) last_master_name_ = known.name;
-  }
+  directory_.set_known(driver_.replica().known_replicas());
+  directory_.guess_last_master(/*was_slave=*/driver_.replica().meta().last_role == replication::role::slave);
   republish();
 }
 
@@ -74,23 +58,23 @@ void publisher::republish() {
   state->view.builtins = builtins_;
   state->view.activity = nodes_.activity;
   state->nodes = nodes_;
-  state->replicas = replicas_;
+  state->own_report = directory_.own();
+  state->replicas = directory_.active();
   state->role = replica.own_role();
   state->is_serving = driver_.is_serving();
   state->accepts_changes = replica.accepts_changes();
   state->is_cut_off = replica.is_cut_off();
   state->is_outdated = replica.is_outdated();
   state->better_replica = better_replica_of(replica);
-  update_members();
-  state->members = members_;
+  state->members = directory().members();
   if (state->role == replication::role::master) {
     // A read-only master counts as the master. One that has stepped down, or may have been replaced, does not.
     if (state->accepts_changes || replica.current_phase() == replication::phase::read_only) state->master_name = name_;
   } else if (const auto master = replica.current_master()) {
     state->master_name = master->name;
   }
-  if (!state->master_name.empty()) last_master_name_ = state->master_name;
-  state->last_master_name = last_master_name_;
+  directory_.set_master(state->master_name);
+  state->last_master_name = directory_.last_master_name();
   state->phase = replica.current_phase();
   state->term = replica.history().terms.current();
   for (const auto& [term, first] : replica.history().terms.steps()) {
@@ -105,7 +89,7 @@ void publisher::republish() {
   state->past.awaits_founding = replica.awaits_founding();
   const auto last = current();
   state->past.is_unconfirmed =
-      !last || (last->past.is_unconfirmed && last->term == state->term && replicas_->replicas.size() <= 1);
+      !last || (last->past.is_unconfirmed && last->term == state->term && state->replicas->replicas.size() <= 1);
   state->trouble = replica.trouble();
   state->problems = tracker_.current();
   // Update the services immediately instead of at the end of the turn, so that a caller can read its own registration.
@@ -131,26 +115,11 @@ void publisher::update_services(published_state& state) {
   for (const auto& entry : services_.poll_events()) log_.write(entry);
 }
 
-void publisher::update_members() {
-  if (members_ && known_replicas_ == driver_.replica().known_replicas()) return;
-  known_replicas_ = driver_.replica().known_replicas();
-  std::vector<node_protocol::member> members{
-      {{name_, own_endpoints_.published.internal}, own_endpoints_.published.client}};
-  for (const auto& known : known_replicas_) {
-    const auto endpoints = decode_replica_endpoints(known.endpoints);
-    if (!endpoints || known.name == name_) continue;
-    members.push_back({{known.name, endpoints->published.internal}, endpoints->published.client});
-  }
-  // Sort by name to get a stable order, because the replication core reorders its list with each change.
-  std::ranges::sort(members, {}, [](const auto& one) { return one.address.name; });
-  members_ = std::make_shared<const std::vector<node_protocol::member>>(std::move(members));
-}
-
 void publisher::republish_if_trouble_changed() {
   const auto& replica = driver_.replica();
   const auto state = current();
   const bool is_master = is_shown_as_master(replica);
-  if (const auto* own = replicas_->find(name_); own != nullptr && own->published.is_master != is_master) {
+  if (const auto* own = directory_.active()->find(name_); own != nullptr && own->published.is_master != is_master) {
     return set_replicas(replica_set_);
   }
   if (replica.is_outdated() != state->is_outdated || better_replica_of(replica) != state->better_replica ||
@@ -190,16 +159,32 @@ void publisher::show_stall(std::shared_ptr<const published_state> seen, const st
   current_.compare_exchange_strong(seen, std::move(state));
 }
 
-result<void> publisher::check_all_run(catalog::release needed) const {
-  if (needed == catalog::any_release) return {};
-  for (const auto& replica : replica_views()) {
-    if (replica.name == name_ || catalog::is_at_least(replica.condition.version, needed)) continue;
-    return fail(errc::incompatible,
-                "this change needs Muster {} on every replica; upgrade replica '{}', or stop it and use `muster "
-                "replicas forget`",
-                catalog::to_string(needed), replica.name);
+result<void> publisher::check_all_run(catalog::release needed) { return directory().check_all_run(needed, *current()); }
+
+const replica_directory& publisher::directory() {
+  directory_.set_known(driver_.replica().known_replicas());
+  return directory_;
+}
+
+local_status publisher::local() {
+  const auto& replica = driver_.replica();
+  local_status out{replica.trouble(), replica.has_storage_trouble(), lost_address_};
+  if (!directory().has_inactive()) return out;
+  for (const auto& slave : replica.status().slaves) out.connected_slaves.push_back(slave.name);
+  return out;
+}
+
+void publisher::list_replicas(std::function<void(const replica_directory::views&, const replication::status&)> done) {
+  if (const auto state = current(); state->is_stalled) {
+    replication::status status;
+    status.role = state->role;
+    status.master_name = state->master_name;
+    if (!state->term.is_none()) status.history.terms.begin(state->term, replication::serial{1});
+    return done({{.name = name_, .condition = state->own_report->condition}}, status);
   }
-  return {};
+  strand_.post([this, done = std::move(done)] {
+    done(directory_.listed_views(*current(), local()), driver_.replica().status());
+  });
 }
 
 void publisher::confirm_services() {
@@ -218,7 +203,7 @@ void publisher::update_problems() {
   // reported as down.
   problems::observed_state observed{state->is_serving ? state->view.state : catalog::state{},
                                     nodes_,
-                                    examined_replicas(),
+                                    directory_.examined_views(*state, local()),
                                     state->services,
                                     lost_agents_,
                                     state->is_serving ? move_trouble_ : std::nullopt};
@@ -227,98 +212,10 @@ void publisher::update_problems() {
   is_examined_ = true;
 }
 
-std::vector<problems::replica_view> publisher::replica_views() const {
-  using enum problems::replica_presence;
-  const auto state = current();
-  std::vector<problems::replica_view> views{
-      {.name = name_,
-       .presence = state->phase == replication::phase::catching_up ? behind : active,
-       .condition = own_endpoints_.condition,
-       .driven_rollouts = own_endpoints_.driven_rollouts,
-       .pauses_removal = own_endpoints_.pauses_removal,
-       // A slave with a full disk disconnects from its master, so do not report that the master is gone.
-       .lacks_master = state->master_name.empty() &&
-                       !(state->role == replication::role::slave && driver_.replica().has_storage_trouble()),
-       .trouble = driver_.replica().trouble(),
-       .may_have_been_replaced = state->may_have_been_replaced(),
-       .lost_address = lost_address_}};
-  for (const auto& replica : replicas_->replicas) {
-    if (replica.published.name == name_) continue;
-    views.push_back(
-        {replica.published.name, active, replica.condition, replica.driven_rollouts, replica.pauses_removal});
-  }
-  for (auto& view : views) {
-    // Ignore the rollouts that replicas other than the master report. A former master may still report a rollout that
-    // is waiting for a server.
-    if (view.name != state->master_name) view.driven_rollouts.clear();
-  }
-  if (state->accepts_changes) add_inactive_replicas(views);
-  return views;
-}
-
-std::vector<problems::replica_view> publisher::all_replicas() const {
-  auto views = replica_views();
-  const auto state = current();
-  if (state->accepts_changes) return views;
-  // Prefer the master's list of slaves to this slave's own, because this slave may have been down when an operator
-  // retired a replica.
-  const auto* master = replicas_->find(state->master_name);
-  if (master == nullptr || master->slaves.empty()) add_inactive_replicas(views);
-  const auto slaves =
-      master != nullptr ? master->slaves : endpoints_of_last_master().value_or(replica_endpoints{}).slaves;
-  for (const auto& [name, refusal] : slaves) {
-    const bool is_known =
-        refusal.empty() || std::ranges::count(known_replicas_, name, &replication::replica_info::name) != 0;
-    if (is_known && std::ranges::count(views, name, &problems::replica_view::name) == 0) {
-      views.push_back({name, problems::replica_presence::missing});
-    }
-  }
-  return views;
-}
-
-void publisher::add_inactive_replicas(std::vector<problems::replica_view>& views) const {
-  using enum problems::replica_presence;
-  for (const auto& known : driver_.replica().known_replicas()) {
-    if (std::ranges::count(views, known.name, &problems::replica_view::name) != 0) continue;
-    const bool is_connected =
-        std::ranges::count(driver_.replica().status().slaves, known.name, &replication::slave_status::name) != 0;
-    const auto endpoints = decode_replica_endpoints(known.endpoints).value_or(replica_endpoints{});
-    views.push_back({known.name, is_connected ? behind : missing, {.version = endpoints.condition.version}});
-  }
-}
-
-std::vector<problems::replica_view> publisher::examined_replicas() const {
-  using enum problems::replica_presence;
-  auto views = replica_views();
-  const auto view_of = [&](const std::string& name, problems::replica_presence if_unknown) -> auto& {
-    const auto found = std::ranges::find(views, name, &problems::replica_view::name);
-    return found != views.end() ? *found : views.emplace_back(problems::replica_view{name, if_unknown});
-  };
-  if (replicas_->find(last_master_name_) == nullptr) views.front().last_master = last_master_name_;
-  if (current()->accepts_changes && current()->term.is_begun_by_copy() && replicas_->replicas.size() == 1) {
-    for (auto& view : views) view.may_ignore_copy = true;
-  }
-  // If two replicas' data differs, both report it. A slave shows its master's report, so that all replicas agree.
-  const auto* master = replicas_->find(current()->master_name);
-  if (master != nullptr) {
-    for (const auto& [name, refusal] : master->slaves)
-      view_of(name, refusal.empty() ? missing : active).refusal = refusal;
-    for (const auto& name : master->full_slaves) view_of(name, missing).is_full = true;
-  }
-  for (const auto& [name, text] : (master != nullptr ? *master : own_endpoints_).disputes) {
-    view_of(name, active).dispute = text;
-  }
-  for (const auto& replica : replicas_->replicas) {
-    view_of(replica.published.name, active).undecided_tail = replica.undecided_tail;
-    view_of(replica.published.name, active).ignores_revocations =
-        !own_endpoints_.revoked.empty() && replica.published.name != name_ &&
-        !catalog::is_at_least(replica.condition.version, catalog::release_with::revocations);
-  }
-  return views;
-}
-
-void publisher::set_move_trouble(const std::string& trouble) {
-  if (std::exchange(move_trouble_, trouble) != trouble) is_examined_ = false;
+void publisher::set_move_trouble(std::string trouble) {
+  strand_.post([this, trouble = std::move(trouble)] {
+    if (std::exchange(move_trouble_, trouble) != trouble) is_examined_ = false;
+  });
 }
 
 void publisher::set_lost_agents(const agents::lost_agents& lost) {
@@ -327,14 +224,15 @@ void publisher::set_lost_agents(const agents::lost_agents& lost) {
   is_examined_ = false;
 }
 
-void publisher::set_lost_address(const std::string& address) {
-  lost_address_ = address;
-  is_examined_ = false;
+void publisher::set_lost_address(std::string address) {
+  strand_.post([this, address = std::move(address)] {
+    lost_address_ = address;
+    is_examined_ = false;
+  });
 }
 
-void publisher::set_endpoints(replica_endpoints endpoints) {
-  own_endpoints_ = std::move(endpoints);
-  members_.reset();
+void publisher::set_report(replica_report own) {
+  directory_.set_own(std::move(own));
   set_replicas(replica_set_);
 }
 
@@ -344,8 +242,10 @@ void publisher::set_nodes(const deployment::grid_state& nodes) {
 }
 
 void publisher::set_cluster(std::shared_ptr<const services::cluster_state> cluster) {
-  cluster_ = std::move(cluster);
-  republish();
+  strand_.post([this, cluster = std::move(cluster)] {
+    cluster_ = cluster;
+    republish();
+  });
 }
 
 void publisher::set_agents(const catalog::named_map<catalog::hosted>& agents) {
@@ -356,54 +256,16 @@ void publisher::set_agents(const catalog::named_map<catalog::hosted>& agents) {
 
 void publisher::set_replicas(std::shared_ptr<const replication::replica_set> replicas) {
   replica_set_ = std::move(replicas);
-  auto list = std::make_shared<replica_list>();
-  std::vector<locator::active_replica> active_replicas;
-  for (std::size_t index = 0; replica_set_ && index < replica_set_->replicas.size(); ++index) {
-    const auto& info = replica_set_->replicas[index];
-    auto endpoints = decode_replica_endpoints(info.endpoints);
-    if (!endpoints) {
-      // Log and skip this replica. ("Card" in the event's name means a replica's encoded endpoints.)
-      log_.write(event{severity::warning, "replica_card_unreadable"}
-                     .with("replica", info.name)
-                     .with("message",
-                           "cannot read the endpoints that another replica has announced (check that it runs a "
-                           "compatible version of Muster): " +
-                               endpoints.error().message));
-      continue;
-    }
-    endpoints->published.name = info.name;
-    endpoints->published.is_master = index == 0 && replica_set_->master_first;
-    active_replicas.push_back(endpoints->published);
-    list->replicas.push_back(std::move(*endpoints));
+  for (const auto& entry : directory_.update_active(replica_set_.get(), is_shown_as_master(driver_.replica()))) {
+    log_.write(entry);
   }
-  // `replica_set_` may lack this replica or show its old endpoints. That happens before this replica meets a master,
-  // before the master has sent a list with the new endpoints, and after this replica has stepped down as a master. So
-  // this replica's entry always comes from `own_endpoints_`.
-  const auto own_entry =
-      std::ranges::find(active_replicas, own_endpoints_.published.name, &locator::active_replica::name);
-  auto own_copy = own_endpoints_;
-  own_copy.published.is_master = is_shown_as_master(driver_.replica());
-  if (own_entry == active_replicas.end()) {
-    active_replicas.push_back(own_copy.published);
-    list->replicas.push_back(std::move(own_copy));
-  } else {
-    *own_entry = own_copy.published;
-    list->replicas[static_cast<std::size_t>(own_entry - active_replicas.begin())] = std::move(own_copy);
-  }
-  replicas_ = std::move(list);
-  replica_instances_ = instances_of(*replicas_);
-  const auto last_master = endpoints_of_last_master();
-  builtins_ = locator::well_known::make(instance_name_, name_, active_replicas,
-                                        last_master ? &last_master->published : nullptr);
+  std::vector<locator::active_replica> active;
+  for (const auto& replica : directory_.active()->replicas) active.push_back(replica.published);
+  replica_instances_ = instances_of(*directory_.active());
+  const auto* last_master = directory().find_known(directory_.last_master_name());
+  builtins_ = locator::well_known::make(instance_name_, name_, active,
+                                        last_master != nullptr ? &last_master->published : nullptr);
   republish();
-}
-
-std::optional<replica_endpoints> publisher::endpoints_of_last_master() const {
-  const auto& known_replicas = driver_.replica().known_replicas();
-  const auto found = std::ranges::find(known_replicas, last_master_name_, &replication::replica_info::name);
-  if (found == known_replicas.end()) return std::nullopt;
-  auto endpoints = decode_replica_endpoints(found->endpoints);
-  return endpoints ? std::optional{*std::move(endpoints)} : std::nullopt;
 }
 
 }  // namespace muster::registry

@@ -38,12 +38,21 @@ registrar::registrar(options settings, ports dependencies)
     : options_{std::move(settings)},
       strand_{dependencies.strand},
       driver_{dependencies.driver},
-      publisher_{dependencies.publisher},
+      current_{dependencies.current},
       nodes_{dependencies.nodes},
       peers_{dependencies.peers},
       log_{dependencies.log},
       audit_{dependencies.audit},
-      machines_{dependencies.machines} {}
+      machines_{dependencies.machines},
+      propose_{std::move(dependencies.propose)} {}
+
+void registrar::repeat_from_icegrid(catalog::change change, std::string adapter, replication_driver::change_done done) {
+  const auto shared_done = std::make_shared<replication_driver::change_done>(std::move(done));
+  const auto posted = strand_.try_post([this, change = std::move(change), adapter = std::move(adapter), shared_done] {
+    seen_.contains(adapter) ? (*shared_done)(replication::serial{}) : propose_(change, *shared_done);
+  });
+  if (!posted) (*shared_done)(fail(posted.error()));
+}
 
 template <typename Registration>
 void registrar::register_or_forward(Registration registration, registration_done done) {
@@ -54,7 +63,7 @@ void registrar::register_or_forward(Registration registration, registration_done
     if (!is_master) {
       const auto& caller = registration.caller;
       const auto only_node = caller && is_machine(*caller, machines_) ? caller->name : "";
-      *shared_done = with_node_fallback(registration, only_node, publisher_, nodes_, std::move(*shared_done));
+      *shared_done = with_node_fallback(registration, only_node, current_, nodes_, std::move(*shared_done));
     }
     if (pass_to_node(registration, *shared_done)) return;
     if (is_master) {
@@ -69,7 +78,7 @@ void registrar::register_or_forward(Registration registration, registration_done
       peers_.forward(*master, std::move(registration), std::move(*shared_done));
       return;
     }
-    const auto last_master = publisher_.current()->last_master_name;
+    const auto last_master = current_()->last_master_name;
     (*shared_done)(tl::unexpected<registration_refusal>{
         {registration_failure::unavailable,
          fmt::format("only the master accepts registrations, and slave '{}' cannot reach a master{}",
@@ -108,7 +117,7 @@ void registrar::register_process(process_registration registration, registration
 }
 
 registration_outcome registrar::check_caller(const adapter_registration& registration) const {
-  const auto state = publisher_.current();
+  const auto state = current_();
   const auto* adapter = state->client_view().state.find_deployed_adapter(registration.adapter_id);
   const auto* server = adapter != nullptr ? state->client_view().state.find_server(adapter->entry.server) : nullptr;
   if (!registration.caller || server == nullptr) return {};
@@ -119,7 +128,7 @@ registration_outcome registrar::check_caller(const adapter_registration& registr
 }
 
 registration_outcome registrar::check_caller(const process_registration& registration) const {
-  const auto state = publisher_.current();
+  const auto state = current_();
   const auto* server = state->client_view().state.find_server(registration.server_id);
   if (!registration.caller || server == nullptr) return {};
   auto allowed = may_speak_for(*registration.caller, server->entry, /*adapter=*/{}, *state, machines_);
@@ -128,7 +137,7 @@ registration_outcome registrar::check_caller(const process_registration& registr
 }
 
 bool registrar::pass_to_node(const adapter_registration& registration, registration_done& done) {
-  const auto state = publisher_.current();
+  const auto state = current_();
   const auto* deployed = state->view.state.find_deployed_adapter(registration.adapter_id);
   if (deployed == nullptr) {
     const auto* kept = state->client_view().state.find_deployed_adapter(registration.adapter_id);
@@ -154,7 +163,7 @@ bool registrar::pass_to_node(const adapter_registration& registration, registrat
 }
 
 bool registrar::pass_to_node(const process_registration& registration, registration_done& done) {
-  const auto state = publisher_.current();
+  const auto state = current_();
   const auto* server = state->client_view().state.find_server(registration.server_id);
   if (server == nullptr) return false;
   nodes_.send(server->entry.node, node_protocol::register_process{registration.server_id, registration.process},

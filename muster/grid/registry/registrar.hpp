@@ -7,7 +7,7 @@
 #include "muster/base/executor.hpp"
 #include "muster/grid/registry/audit_trail.hpp"
 #include "muster/grid/registry/node_registry.hpp"
-#include "muster/grid/registry/publisher.hpp"
+#include "muster/grid/registry/published_state.hpp"
 #include "muster/grid/registry/registration.hpp"
 #include "muster/grid/registry/replication_driver.hpp"
 #include "muster/grid/registry/transport.hpp"
@@ -31,12 +31,14 @@ class registrar {
   struct ports {
     executor& strand;
     replication_driver& driver;
-    const registry::publisher& publisher;
+    state_source current;
     node_registry& nodes;
     transport& peers;
     event_log& log;
     audit_trail& audit;
     const trust::machine_book& machines;
+    /// Proposes a change if `admit_change` allows it. Called on the strand.
+    std::function<void(catalog::change, replication_driver::change_done)> propose;
   };
 
   registrar(options settings, ports dependencies);
@@ -48,8 +50,9 @@ class registrar {
   void handle_forwarded(replication::peer_id from, adapter_registration registration, registration_done done);
   void handle_forwarded(replication::peer_id from, process_registration registration, registration_done done);
 
-  /// Whether the adapter has registered or deregistered at this master during the migration. Call it on the strand.
-  [[nodiscard]] bool has_seen(const std::string& adapter) const { return seen_.contains(adapter); }
+  /// Proposes a change that was copied from IceGrid. Does nothing if `adapter` has registered or deregistered here
+  /// during the migration, because that registration is newer.
+  void repeat_from_icegrid(catalog::change change, std::string adapter, replication_driver::change_done done);
 
  private:
   /// Succeeds if a slave may forward this registration; otherwise returns the refusal. An adapter that is not part of
@@ -77,12 +80,13 @@ class registrar {
   options options_;
   executor& strand_;
   replication_driver& driver_;
-  const publisher& publisher_;
+  const state_source current_;
   node_registry& nodes_;
   transport& peers_;
   event_log& log_;
   audit_trail& audit_;
   const trust::machine_book& machines_;
+  const decltype(ports::propose) propose_;
   std::set<std::string> seen_;
 };
 

@@ -8,6 +8,7 @@
 #include "muster/grid/catalog/release.hpp"
 #include "muster/grid/lineage/comparison.hpp"
 #include "muster/grid/node/protocol/histories.hpp"
+#include "muster/grid/node/protocol/peer_texts.hpp"
 #include "muster/grid/replication/checks/history_checks.hpp"
 
 namespace muster::registry {
@@ -22,13 +23,13 @@ result<void> check_fit_to_succeed(const published_state& state, const std::strin
   if (condition.has_failing_disk()) {
     return fail(errc::conflict,
                 "'{}' stays a slave, because it could not store changes ({}); repair its disk, or use --force", name,
-                condition.disk_warning);
+                to_text(condition.disk));
   }
   // Also reject a successor whose certificate is invalid: its open connections still work, but the other slaves could
   // not connect to it.
   if (!condition.has_invalid_certificate()) return {};
   return fail(errc::conflict, "'{}' stays a slave until you replace its certificate or use --force, because {}", name,
-              condition.certificate_warning);
+              to_text(condition.certificate));
 }
 
 }  // namespace
@@ -100,7 +101,7 @@ void role_keeper::promote_here(const std::string& name, bool force, const change
   if (const auto checked = ports_.publisher.check_all_run(catalog::release_with::online_promotion); !checked) {
     return answer(fail(checked.error()));
   }
-  if (ports_.publisher.current()->accepts_changes && !ports_.publisher.own_endpoints().driven_rollouts.empty() &&
+  if (ports_.publisher.current()->accepts_changes && !ports_.publisher.current()->own_report->driven_rollouts.empty() &&
       !ports_.publisher.check_all_run(catalog::release_with::rollout_log)) {
     return answer(fail(errc::conflict, "the master is running a rolling update; try again when that has finished"));
   }
@@ -124,9 +125,8 @@ bool role_keeper::would_replace_master(const std::string& successor) const {
   const auto status = ports_.driver.replica().status();
   // Return false if the arbiter lists this replica as in sync, because that already proves that it has all acknowledged
   // changes.
-  return successor == ports_.publisher.own_endpoints().published.name && ports_.driver.is_serving() &&
-         status.role == replication::role::slave && status.master_name.empty() &&
-         std::ranges::count(status.in_sync, successor) == 0;
+  return successor == own_name() && ports_.driver.is_serving() && status.role == replication::role::slave &&
+         status.master_name.empty() && std::ranges::count(status.in_sync, successor) == 0;
 }
 
 result<void> role_keeper::check_against_nodes() const {
@@ -156,7 +156,7 @@ result<void> role_keeper::check_against_nodes() const {
   return fail(errc::conflict,
               "'{}' stays a slave: it has the changes up to serial {}, but those up to serial {} are known to node "
               "{}{}; promote a replica that has them, or use --force to discard them",
-              ports_.publisher.own_endpoints().published.name, fork, seen, first_few(witnesses),
+              own_name(), fork, seen, first_few(witnesses),
               servers.empty() ? "" : ", and the missing changes deploy or update server " + first_few(servers));
 }
 
@@ -173,7 +173,7 @@ result<void> role_keeper::check_against_old_nodes() const {
     return fail(errc::conflict,
                 "'{}' stays a slave: it lacks the deployment of server '{}', which node '{}' runs; promote a replica "
                 "that has it, or use --force to discard that deployment",
-                ports_.publisher.own_endpoints().published.name, server.id(), server.node);
+                own_name(), server.id(), server.node);
   }
   return {};
 }
@@ -216,11 +216,28 @@ role_keeper::change_done role_keeper::after_turn(change_done answer) const {
   };
 }
 
-// --- Retirement ---
+// --- Shutdown and retirement ---
+
+void role_keeper::shut_down(const requester& caller, const std::string& name, done answer) {
+  ports_.strand.post([this, caller, name, answer = std::move(answer)] {
+    const auto slave = ports_.driver.replica().slave_peer(name);
+    if (name != own_name() && !slave) return answer(fail(errc::not_found, "no active replica is named '{}'", name));
+    ports_.audit.add({caller, "shut_down_replica", name});
+    if (slave) ports_.peers.shut_down(*slave);
+    answer({});
+    if (name == own_name()) ports_.end_process();
+  });
+}
+
+void role_keeper::handle_shut_down(replication::peer_id from) {
+  ports_.strand.post([this, from] {
+    if (ports_.driver.replica().master_peer() == from) ports_.end_process();
+  });
+}
 
 void role_keeper::retire(const std::string& name, done answer) {
   ports_.strand.post([this, name, answer = std::move(answer)] {
-    const auto views = ports_.publisher.replica_views();
+    const auto views = ports_.publisher.active_views();
     const auto found = std::ranges::find(views, name, &problems::replica_view::name);
     if (found == views.end()) {
       return answer(fail(errc::not_found, "no replica is named '{}'; see `muster replicas list`", name));

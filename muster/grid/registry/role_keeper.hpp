@@ -7,6 +7,7 @@
 #include <string>
 
 #include "muster/grid/deployment/options.hpp"
+#include "muster/grid/registry/audit_trail.hpp"
 #include "muster/grid/registry/publisher.hpp"
 
 namespace muster::registry {
@@ -23,6 +24,9 @@ class role_keeper {
     executor& strand;
     replication_driver& driver;
     registry::publisher& publisher;
+    transport& peers;
+    audit_trail& audit;
+    std::function<void()> end_process;
   };
 
   role_keeper(const ports& dependencies, const deployment::options& nodes)
@@ -51,6 +55,10 @@ class role_keeper {
   /// Makes the master and its slaves forget a missing slave. Fails with `not_found`, or with `conflict` while the slave
   /// is connected.
   void retire(const std::string& name, done answer);
+  /// Shuts down the named replica. Fails with `not_found` unless it is this replica or an active slave.
+  void shut_down(const requester& caller, const std::string& name, done answer);
+  /// Shuts this process down if `from` is this replica's master.
+  void handle_shut_down(replication::peer_id from);
   /// Returns how stale this replica's data may be: the time since its last contact with a master. That is zero on a
   /// master, and `duration::max()` if there has been no contact yet.
   [[nodiscard]] duration staleness() const;
@@ -61,6 +69,7 @@ class role_keeper {
   [[nodiscard]] instant next_deadline() const noexcept { return held_promotion_ ? nodes_arrive_at_ : instant_never; }
 
  private:
+  [[nodiscard]] std::string own_name() const { return ports_.publisher.current()->own_report->published.name; }
   void promote_here(const std::string& name, bool force, const change_done& answer);
   /// Whether `successor` is this slave, and neither a master nor an arbiter can confirm that its data is complete.
   [[nodiscard]] bool would_replace_master(const std::string& successor) const;

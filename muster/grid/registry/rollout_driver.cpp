@@ -1,10 +1,11 @@
 #include "muster/grid/registry/rollout_driver.hpp"
 
+#include "muster/grid/registry/node_commands.hpp"
 #include "muster/grid/registry/server_steps.hpp"
 
 namespace muster::registry {
 
-rollout_driver::rollout_driver(administration& owner, requester caller, rollout::record progress,
+rollout_driver::rollout_driver(rollout_keeper& owner, requester caller, rollout::record progress,
                                catalog::rollout update)
     : owner_{owner},
       caller_{std::move(caller)},
@@ -26,7 +27,7 @@ void rollout_driver::advance() {
   const auto in_charge = check_still_in_charge(*replica_.current());
   if (!in_charge && !core_.is_ending()) core_.abandon(in_charge.error());
   const auto wanted = core_.poll_effect(strand_.now());
-  if (core_.outcome() && owner_.rollouts().remove(*this)) return finish(*core_.outcome());
+  if (core_.outcome() && owner_.remove(*this)) return finish(*core_.outcome());
   if (announced_wait_ != core_.wait_reason()) announce_wait();
   if (!wanted) return;
   // Post each effect and each outcome as a separate task. This function may run at the end of the strand's turn, and
@@ -41,11 +42,11 @@ void rollout_driver::advance() {
 
 void rollout_driver::announce_wait() {
   announced_wait_ = core_.wait_reason();
-  owner_.rollouts().announce();
+  owner_.announce();
   if (announced_wait_.empty()) return;
-  owner_.ports_.log.write(event{severity::info, "rollout_waiting"}
-                              .with("application", record().applications.front())
-                              .with("message", announced_wait_));
+  changes_.dependencies().log.write(event{severity::info, "rollout_waiting"}
+                                        .with("application", record().applications.front())
+                                        .with("message", announced_wait_));
 }
 
 void rollout_driver::perform(const rollout::effect& wanted, const done& then) {
@@ -58,19 +59,20 @@ void rollout_driver::perform(const rollout::effect& wanted, const done& then) {
       entry != nullptr ? check_next_start(replica_, *entry, next) : succeed();
     };
     const auto start = [this, name, next](const admin_result<void>& stopped) {
-      stopped && !core_.outcome() ? owner_.start_server(caller_, name, accepting_conflict(next)) : next(stopped);
+      stopped && !core_.outcome() ? start_server(replica_, caller_, name, accepting_conflict(next)) : next(stopped);
     };
     if (core_.is_superseded(wanted)) return succeed();
     switch (wanted.what) {
-      case action::ping_nodes: return owner_.ping_node(name, [succeed](const auto&) { succeed(); });
+      case action::ping_nodes:
+        return command_node(replica_, name, node_protocol::ping_node{}, [succeed](const auto&) { succeed(); });
       case action::check_target: return check(rollout::direction::forward);
       case action::check_previous: return check(rollout::direction::back);
       case action::withdraw: return withdraw(replica_, name, wanted.time, succeed);
       case action::reinstate: return reinstate(replica_, name, wanted.time, succeed);
-      case action::restart: return owner_.stop_server(caller_, name, accepting_conflict(start));
+      case action::restart: return stop_server(replica_, caller_, name, accepting_conflict(start));
       case action::prove: return prove(replica_, name, /*stable_time=*/{}, next);
       case action::observe: return observe(replica_, name, wanted.time, next);
-      default: return fail_with_last_lines(replica_, name, wanted.message, next);
+      default: return fail_with_last_lines(replica_, name, wanted.message, record().begun_ms, next);
     }
   };
   for_all_servers(wanted.subjects, step, then, strand_);
@@ -80,15 +82,16 @@ void rollout_driver::store(const rollout::effect& wanted, const done& then) {
   const auto logged = std::make_shared<rollout::record>(*wanted.progress);
   logged->term = term_.number;
   if (wanted.what == rollout::action::store_record) {  // this changes no application, so it needs no update lock
-    return owner_.propose(caller_, catalog::record_rollout{logged}, [then](const result<replication::serial>& outcome) {
-      then(outcome ? admin_result<void>{} : refuse(outcome.error()));
-    });
+    return changes_.propose(caller_, catalog::record_rollout{logged},
+                            [then](const result<replication::serial>& outcome) {
+                              then(outcome ? admin_result<void>{} : refuse(outcome.error()));
+                            });
   }
   update_policy policy;
   catalog::change change = catalog::remove_rollout{update_.target->name};
   if (wanted.what == rollout::action::commit_target) {
     change = catalog::sync_application{
-        .edit = owner_.make_edit_stamp(caller_), .descriptor = update_.target, .strategy = update_.strategy};
+        .edit = changes_.make_edit_stamp(caller_), .descriptor = update_.target, .strategy = update_.strategy};
     policy.keeps_data = logged->kind == catalog::rollout_kind::undo;
   } else if (wanted.what != rollout::action::drop_target) {
     change = catalog::set_rollout{with_progress(update_, *logged), logged->id.empty() ? nullptr : logged};
@@ -98,8 +101,9 @@ void rollout_driver::store(const rollout::effect& wanted, const done& then) {
     return check_still_in_charge(state).map([&] { return change; });
   };
   const bool has_style = policy.is_reviewed || policy.keeps_data;
-  owner_.enqueue({caller_, update_.target->name, policy,
-                  has_style ? change_queue::kind::exclusive : change_queue::kind::reads_state, unless_replaced, then});
+  changes_.enqueue({caller_, update_.target->name, policy,
+                    has_style ? change_queue::kind::exclusive : change_queue::kind::reads_state, unless_replaced,
+                    then});
 }
 
 void rollout_driver::conclude(const rollout::effect& performed, const admin_result<void>& outcome) {
@@ -141,9 +145,9 @@ void rollout_driver::finish(rollout::ending answers) {
   }
   const bool has_failed = !completed && !goes_on && !is_complete;
   if (has_failed && (record().switched != 0 || core_.current_direction() == rollout::direction::back)) {
-    owner_.ports_.log.write(event{severity::warning, "rollout_failed"}
-                                .with("application", record().applications.front())
-                                .with("message", completed.error().message));
+    changes_.dependencies().log.write(event{severity::warning, "rollout_failed"}
+                                          .with("application", record().applications.front())
+                                          .with("message", completed.error().message));
   }
   for (const auto& [wanted, answer] : std::exchange(waiters_, {})) {
     const auto& outcome = undoes(wanted) ? undone : completed;

@@ -4,7 +4,6 @@
 #include <utility>
 #include <vector>
 
-#include "muster/grid/registry/administration.hpp"
 #include "muster/grid/registry/rollout_view.hpp"
 #include "muster/grid/rollout/machine.hpp"
 
@@ -13,10 +12,10 @@ namespace muster::registry {
 /// Carries out the effects of one `rollout::machine` on the master's strand, and answers the operators who wait for it.
 class rollout_driver : public std::enable_shared_from_this<rollout_driver> {
  public:
-  using done = administration::done;
+  using done = admin_answer<void>;
 
   /// `update` gives the target and the strategy of an update, and is empty for a restart.
-  rollout_driver(administration& owner, requester caller, rollout::record progress, catalog::rollout update);
+  rollout_driver(rollout_keeper& owner, requester caller, rollout::record progress, catalog::rollout update);
 
   /// The rollout's state machine. Call `advance` after passing it any input.
   [[nodiscard]] rollout::machine& core() noexcept { return core_; }
@@ -42,9 +41,10 @@ class rollout_driver : public std::enable_shared_from_this<rollout_driver> {
   /// replaced the application.
   [[nodiscard]] const catalog::application* application_in(const published_state& state) const;
 
-  administration& owner_;
-  service& replica_{owner_.ports_.service};
-  executor& strand_{replica_.sessions().strand()};
+  rollout_keeper& owner_;
+  application_changes& changes_{owner_.changes()};
+  service& replica_{changes_.dependencies().service};
+  executor& strand_{replica_.strand()};
   const replication::term term_{replica_.current()->term};
   /// The operator on whose behalf the steps run. If another operator undoes the rollout, this changes, but the user in
   /// the stored rollout record does not.

@@ -38,7 +38,7 @@ rollout::record record_for(const update_policy& policy, catalog::rollout_kind ki
 
 /// Plans the steps of a rolling update. Refuses any update that would also be refused without a rollout, and an update
 /// that would have to stop the last instance of a service.
-result<rollout::record> plan_update(const administration& owner, const service& replica,
+result<rollout::record> plan_update(rollout_keeper& owner, const service& replica,
                                     const rollout_keeper::shared_descriptor& target, const update_policy& policy) {
   const auto state = replica.current();
   auto after = state->view.state;
@@ -71,8 +71,8 @@ result<rollout::record> plan_update(const administration& owner, const service& 
 // --- Operators ---
 
 void rollout_keeper::post_change(const done& answer, std::function<void()> work) {
-  if (const auto allowed = owner_.may_change(); !allowed) return answer(refuse(allowed.error()));
-  replica_.sessions().strand().post([this, keep_alive = owner_.shared_from_this(), answer, work = std::move(work)] {
+  if (const auto allowed = changes_->may_change(); !allowed) return answer(refuse(allowed.error()));
+  replica_.strand().post([this, keep_alive = shared_from_this(), answer, work = std::move(work)] {
     is_closed_ ? answer(refuse({errc::unavailable, "the master is shutting down"})) : work();
   });
 }
@@ -99,23 +99,23 @@ void rollout_keeper::update(const requester& caller, const shared_descriptor& ta
           answer);
     }
     auto planned =
-        policy.check_tag(name, application).and_then([&] { return plan_update(owner_, replica_, target, policy); });
+        policy.check_tag(name, application).and_then([&] { return plan_update(*this, replica_, target, policy); });
     // An update that restarts no server still waits until the servers are healthy. If it removes servers, that wait
     // skips the nodes that are down.
     update_policy only_waits{.waits = planned && planned->steps.empty()};
     only_waits.allows_down_nodes = only_waits.waits && (rollout::skips_down_nodes(*planned) ||
-                                                        !rollout_view{owner_, target.get()}.changes().removed.empty());
+                                                        !rollout_view{*this, target.get()}.changes().removed.empty());
     begin(caller, std::move(planned), {.target = target, .strategy = policy.strategy_to_store(application, *target)},
-          owner_.with_wait(name, only_waits, answer));
+          changes_->with_wait(name, only_waits, answer));
   });
 }
 
 void rollout_keeper::restart(const requester& caller, const std::vector<std::string>& servers,
                              const update_policy& policy, const done& answer) {
   post_change(answer, [=, this] {
-    const rollout_view grid{owner_, /*target=*/nullptr};
+    const rollout_view grid{*this, /*target=*/nullptr};
     const auto plan = [&] { return rollout::plan(record_for(policy, catalog::rollout_kind::restart), servers, grid); };
-    auto planned = replica_.check_all_run(catalog::release_with::rollout_log).and_then(plan);
+    auto planned = replica_.publisher().check_all_run(catalog::release_with::rollout_log).and_then(plan);
     // Store a rejected restart as a failed rollout. If the command-line client found no rollout record, it would
     // conclude that it must restart the servers itself.
     const auto found = planned ? rollout::predict_obstacle(*planned, /*changes=*/{}, grid) : std::nullopt;
@@ -161,7 +161,7 @@ void rollout_keeper::resume(const requester& caller, const std::string& name, ro
     if (!record) return resume_ended(caller, name, wanted, answer);
     if (!undoes(wanted) && rollout::stored_direction(*record) == rollout::direction::forward) {
       const auto checked =
-          rollout::leave_out_down_nodes(*record, allows_down(wanted), rollout_view{owner_, stored.target.get()});
+          rollout::leave_out_down_nodes(*record, allows_down(wanted), rollout_view{*this, stored.target.get()});
       if (!checked) return answer(refuse(checked.error()));
     }
     sign(*record, caller);
@@ -212,9 +212,9 @@ void rollout_keeper::sign(rollout::record& record, const requester& caller) cons
   record.user = caller.user.substr(0, announced_user_bytes_max);
   record.term = state->term.number;
   if (state->view.state.rollouts().get(record.id) != nullptr) return;
-  record.begun_ms = owner_.ports_.wall_clock_ms();
-  if (record.id.empty()) record.id = owner_.ports_.make_uuid();
-  if (!replica_.check_all_run(catalog::release_with::rollout_log)) record.id.clear();
+  record.begun_ms = changes_->dependencies().wall_clock_ms();
+  if (record.id.empty()) record.id = changes_->dependencies().make_uuid();
+  if (!replica_.publisher().check_all_run(catalog::release_with::rollout_log)) record.id.clear();
 }
 
 void rollout_keeper::refuse_after_barrier(error cause, const done& answer) {
@@ -226,34 +226,33 @@ void rollout_keeper::refuse_after_barrier(error cause, const done& answer) {
 // --- Changes of the master ---
 
 void rollout_keeper::take_over() {
-  replica_.sessions().strand().post([this, keep_alive = owner_.shared_from_this()] { keep_watching(); });
+  replica_.strand().post([this, keep_alive = shared_from_this()] { keep_watching(); });
 }
 
 void rollout_keeper::leave() {
-  replica_.sessions().strand().post([this, keep_alive = owner_.shared_from_this()] { close(); });
+  replica_.strand().post([this, keep_alive = shared_from_this()] { close(); });
 }
 
 void rollout_keeper::keep_watching() {
   if (is_closed_) return;
   const auto state = replica_.current();
   const bool has_running = adopt_running(*state);
-  auto deadline = next_takeover_ > replica_.sessions().strand().now() ? next_takeover_ : instant_never;
+  auto deadline = next_takeover_ > replica_.strand().now() ? next_takeover_ : instant_never;
   for (const auto& driver : std::vector{drivers_}) {
     driver->advance();
     deadline = std::min(deadline, driver->core().next_deadline());
   }
-  const auto has_news = [this, owner = owner_.weak_from_this(), has_running, log = state->view.state.rollouts()] {
+  const auto has_news = [this, owner = weak_from_this(), has_running, log = state->view.state.rollouts()] {
     const auto alive = owner.lock();
     return !alive || has_running || !drivers_.empty() || !replica_.current()->view.state.rollouts().is_same_as(log);
   };
-  replica_.nodes().waiters().add(has_news, deadline,
-                                 [this, owner = owner_.weak_from_this()](const result<void>& waited) {
-                                   if (const auto alive = owner.lock()) waited ? keep_watching() : close();
-                                 });
+  replica_.nodes().waiters().add(has_news, deadline, [this, owner = weak_from_this()](const result<void>& waited) {
+    if (const auto alive = owner.lock()) waited ? keep_watching() : close();
+  });
 }
 
 bool rollout_keeper::adopt_running(const published_state& state) {
-  const auto now = replica_.sessions().strand().now();
+  const auto now = replica_.strand().now();
   const bool is_able = state.accepts_changes && state.is_serving && state.is_writable() &&
                        !state.may_have_been_replaced() && now >= next_takeover_;
   bool has_running = false;
@@ -266,9 +265,9 @@ bool rollout_keeper::adopt_running(const published_state& state) {
     auto record = *stored;
     record.was_taken_over = true;
     next_takeover_ = now + takeover_interval;
-    owner_.ports_.log.write(event{severity::info, "rollout_taken_over"}
-                                .with("application", record.applications.front())
-                                .with("message", progress_text(record)));
+    changes_->dependencies().log.write(event{severity::info, "rollout_taken_over"}
+                                           .with("application", record.applications.front())
+                                           .with("message", progress_text(record)));
     add({.user = record.user}, record, record.is_restart() ? catalog::rollout{} : *application->rollout)
         ->core()
         .resume();
@@ -288,7 +287,7 @@ void rollout_keeper::close() {
 
 rollout_keeper::shared_driver rollout_keeper::add(const requester& caller, rollout::record record,
                                                   catalog::rollout update) {
-  drivers_.push_back(std::make_shared<rollout_driver>(owner_, caller, std::move(record), std::move(update)));
+  drivers_.push_back(std::make_shared<rollout_driver>(*this, caller, std::move(record), std::move(update)));
   announce();
   return drivers_.back();
 }
@@ -312,7 +311,7 @@ void rollout_keeper::announce() {
     users.push_back(driver->record().user);
   }
   replica_.set_driven_rollouts(std::move(keys), std::move(users), std::move(ids), std::move(waits));
-  replica_.sessions().strand().post([] {});  // trigger a turn, which sends the list to the other replicas
+  replica_.strand().post([] {});  // trigger a turn, which sends the list to the other replicas
 }
 
 bool rollout_keeper::is_busy(const rollout_driver* asking, const std::string& application) const {

@@ -3,30 +3,29 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
-#include "muster/grid/registry/admin_result.hpp"
-#include "muster/grid/registry/requester.hpp"
-#include "muster/grid/registry/service.hpp"
-#include "muster/grid/registry/update_policy.hpp"
+#include "muster/grid/registry/application_changes.hpp"
+#include "muster/grid/registry/disruption_guard.hpp"
 #include "muster/grid/rollout/effect.hpp"
 
 namespace muster::registry {
 
-class administration;
-class rollout_driver;
-
-/// Owns the master's rollouts, as a part of `administration`. It creates a `rollout_driver` for each new rollout, and
-/// for each rollout that a former master has left running.
+/// Owns the master's rollouts. It creates a `rollout_driver` for each new rollout, and for each rollout that a former
+/// master has left running. Create it in a `shared_ptr`.
 ///
 /// Any thread may call the operators' commands; call the other functions only on the strand. A command answers when the
 /// rollout has ended. Its `policy` must have a `rolling_delay`.
-class rollout_keeper {
+class rollout_keeper : public std::enable_shared_from_this<rollout_keeper> {
  public:
   using done = admin_answer<void>;
   using shared_descriptor = std::shared_ptr<const IceGrid::ApplicationDescriptor>;
 
-  rollout_keeper(administration& owner, service& replica) : owner_{owner}, replica_{replica} {}
+  explicit rollout_keeper(std::shared_ptr<application_changes> changes) : changes_{std::move(changes)} {}
+
+  [[nodiscard]] application_changes& changes() const noexcept { return *changes_; }
+  [[nodiscard]] disruption_guard& disruptions() noexcept { return disruptions_; }
 
   void update(const requester& caller, const shared_descriptor& target, const update_policy& policy,
               const done& answer);
@@ -51,8 +50,12 @@ class rollout_keeper {
   /// Returns the servers that running rollouts are replacing right now and will start on `node`.
   [[nodiscard]] std::set<std::string> servers_bound_for(const std::string& node) const;
 
+  /// Removes the driver of a rollout that has ended. Returns false if it was already removed.
+  bool remove(const rollout_driver& ended);
+  /// Puts the running rollouts, and what they wait for, into this replica's report.
+  void announce();
+
  private:
-  friend class rollout_driver;
   using shared_driver = std::shared_ptr<rollout_driver>;
 
   /// Runs `work` on the strand. If this replica accepts no changes, calls `answer` with an error instead.
@@ -75,16 +78,14 @@ class rollout_keeper {
   void close();
 
   [[nodiscard]] shared_driver add(const requester& caller, rollout::record record, catalog::rollout update);
-  /// Removes the driver of a rollout that has ended. Returns false if it was already removed.
-  bool remove(const rollout_driver& ended);
-  void announce();
   [[nodiscard]] bool drives(const std::string& id) const;
   /// Returns the driver of the application's rolling update, or else of a rolling restart of its servers. Null if
   /// neither is running.
   [[nodiscard]] shared_driver driver_for(const std::string& application) const;
 
-  administration& owner_;
-  service& replica_;
+  const std::shared_ptr<application_changes> changes_;
+  service& replica_{changes_->dependencies().service};
+  disruption_guard disruptions_{replica_, *this};
   std::vector<shared_driver> drivers_;
   /// The earliest time of the next attempt to take over running rollouts. It keeps a master that cannot store changes
   /// from retrying in a tight loop.

@@ -10,7 +10,7 @@
 
 namespace muster::registry {
 
-rollout_view::rollout_view(const administration& owner, const IceGrid::ApplicationDescriptor* target,
+rollout_view::rollout_view(rollout_keeper& owner, const IceGrid::ApplicationDescriptor* target,
                            const rollout_driver* driver)
     : owner_{owner}, driver_{driver} {
   if (target == nullptr) return;
@@ -75,12 +75,12 @@ rollout::node_state rollout_view::node(const std::string& name) const {
   if (state->nodes.is_awaited(name)) return rollout::node_state::awaited;
   if (!name.empty() && is_down(*state, name)) return rollout::node_state::down;
   if (has_failing_disk(*state, name)) return rollout::node_state::disk_failing;
-  const bool is_out_of_service = is_drained(*state, name) || owner_.disruptions_.is_draining(name);
+  const bool is_out_of_service = is_drained(*state, name) || owner_.disruptions().is_draining(name);
   return is_out_of_service ? rollout::node_state::drained : rollout::node_state::up;
 }
 
 std::vector<rollout::outage> rollout_view::outages(const rollout::disruption& wanted, rollout::direction way) const {
-  auto found = owner_.disruptions_.outages(wanted, driver_);
+  auto found = owner_.disruptions().outages(wanted, driver_);
   if (const auto kept = kept_services_.find(way); kept != kept_services_.end()) {
     std::erase_if(found, [&](const auto& one) { return !kept->second.contains(in_lower_case(one.service)); });
   }
@@ -92,9 +92,7 @@ bool rollout_view::should_run(const rollout::record::step& step) const {
   return registry::should_run(*state, step.server, step.was_running, /*is_wanted=*/is_member(*state, step.server));
 }
 
-bool rollout_view::is_busy(const std::string& application) const {
-  return owner_.rollouts_.is_busy(driver_, application);
-}
+bool rollout_view::is_busy(const std::string& application) const { return owner_.is_busy(driver_, application); }
 
 bool rollout_view::may_lack_steps(const rollout::record& progress) const {
   const auto state = replica_.current();

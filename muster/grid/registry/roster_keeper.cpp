@@ -41,7 +41,7 @@ void roster_keeper::follow(const std::vector<agents::presence_change>& changes, 
 }
 
 result<void> roster_keeper::forget(const std::string& agent) {
-  const auto misses_it = [&](const replica_endpoints& replica) { return replica.roster.lost.contains(agent); };
+  const auto misses_it = [&](const replica_report& replica) { return replica.roster.lost.contains(agent); };
   if (roster_.lost().get(agent) == nullptr && !(replicas_ && std::ranges::any_of(replicas_->replicas, misses_it))) {
     return fail(errc::not_found, "no missing agent is named '{}'; `muster status` shows the agents that are missing",
                 agent);

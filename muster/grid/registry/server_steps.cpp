@@ -15,10 +15,28 @@ bool has_old_node(const published_state& state, const descriptor::server_entry& 
   return node != nullptr && !node->condition;
 }
 
-std::string explain_failure(const published_state& state, const std::string& server, const error& cause) {
+std::int64_t last_failure_time(const published_state& state, const std::string& server) {
   const auto* reported = state.nodes.servers.find(server);
+  return reported != nullptr ? reported->status.condition.last_failure.time_ms : 0;
+}
+
+void fail_soon(service& replica, const std::string& message, const admin_answer<void>& answer) {
+  replica.strand().post([answer, message] { answer(registry::refuse({errc::conflict, message})); });
+}
+
+void explain_failure(service& replica, const std::string& server, const error& cause, std::int64_t since_ms,
+                     const admin_answer<void>& answer) {
+  const auto state = replica.current();
+  const auto* reported = state->nodes.servers.find(server);
   const auto found = reported != nullptr ? problems::examine_server(*reported) : problems::findings{};
-  return found.empty() ? fmt::format("server '{}' does not serve: {}", server, cause.message) : found.front().message;
+  if (found.empty()) {
+    const auto message = fmt::format("server '{}' does not serve: {}", server, cause.message);
+    return fail_with_last_lines(replica, server, message, since_ms, answer);
+  }
+  // The other problems of a server already include its output, or the cause of a failed installation.
+  if (found.front().kind != problems::kind::server_check_failed)
+    return fail_soon(replica, found.front().message, answer);
+  fail_with_last_lines(replica, server, found.front().message, last_failure_time(*state, server), answer);
 }
 
 /// Returns a message if the server fails its check, or has failed after `failure_time_ms` (by its node's clock).
@@ -114,8 +132,7 @@ bool has_failing_disk(const published_state& state, const std::string& node) {
 }
 
 void check_next_start(service& replica, const descriptor::server_entry& next, const admin_answer<void>& answer) {
-  const auto conclude = [&strand = replica.sessions().strand(), answer, id = next.id,
-                         node = next.node](result<void> checked) {
+  const auto conclude = [&strand = replica.strand(), answer, id = next.id, node = next.node](result<void> checked) {
     if (!checked) {
       checked.error().message.insert(
           0,
@@ -141,7 +158,7 @@ void check_next_start(service& replica, const descriptor::server_entry& next, co
 
 void withdraw(service& replica, const std::string& server, duration delay, const std::function<void()>& then) {
   const auto state = replica.current();
-  auto& strand = replica.sessions().strand();
+  auto& strand = replica.strand();
   const auto* reported = state->nodes.servers.find(server);
   if (reported == nullptr || !is_member(*state, server) ||
       has_old_node(*state, state->view.state.find_server(server)->entry)) {
@@ -154,7 +171,7 @@ void withdraw(service& replica, const std::string& server, duration delay, const
 
 void reinstate(service& replica, const std::string& server, duration delay, const std::function<void()>& then) {
   if (!serves(*replica.current(), server)) {
-    replica.sessions().strand().post(then);
+    replica.strand().post(then);
     return;
   }
   const auto prove_or = [=, &replica](const std::function<void()>& if_still_withdrawn) {
@@ -175,12 +192,12 @@ void reinstate(service& replica, const std::string& server, duration delay, cons
 }
 
 void prove(service& replica, const std::string& server, duration stable_time, const admin_answer<void>& answer) {
+  const auto since_ms = last_failure_time(*replica.current(), server);
   const auto conclude = [=, &replica](const deployment::request_outcome& outcome) {
     if (!outcome && outcome.error().cause.code != errc::conflict) {  // `conflict`: the server is already active
-      const auto message = explain_failure(*replica.current(), server, outcome.error().cause);
-      return fail_with_last_lines(replica, server, message, answer);
+      return explain_failure(replica, server, outcome.error().cause, since_ms, answer);
     }
-    replica.sessions().strand().post([=, &replica] { observe(replica, server, stable_time, answer); });
+    replica.strand().post([=, &replica] { observe(replica, server, stable_time, answer); });
   };
   const auto state = replica.current();
   const auto* deployed = state->view.state.find_server(server);
@@ -198,17 +215,17 @@ void observe(service& replica, const std::string& server, duration stable_time, 
   const auto passed = replica.current();
   const auto* reported = passed->nodes.servers.find(server);
   if (stable_time == duration{} || reported == nullptr || !reported->status.is_enabled) return answer({});
-  const auto find_failure = [&replica, server, node = reported->node,
-                             since = reported->status.condition.last_failure.time_ms] {
+  const auto since = last_failure_time(*passed, server);
+  const auto find_failure = [&replica, server, node = reported->node, since] {
     const auto state = replica.current();
     return is_down(*state, node) ? fmt::format("node '{}' of server '{}' has gone down", node, server)
                                  : failure_since(*state, server, since);
   };
-  auto& strand = replica.sessions().strand();
+  auto& strand = replica.strand();
   const auto pid = reported->status.pid;
   const auto conclude = [=, &replica, &strand](const result<void>& waited) {
     const auto failure = find_failure();
-    if (!failure.empty()) return fail_with_last_lines(replica, server, failure, answer);
+    if (!failure.empty()) return fail_with_last_lines(replica, server, failure, since, answer);
     // Finally wait for one more passing health check (`prove`). The server may have just begun to fail, which its node
     // reports only after several failed checks.
     const auto state = replica.current();
@@ -223,14 +240,10 @@ void observe(service& replica, const std::string& server, duration stable_time, 
 }
 
 void fail_with_last_lines(service& replica, const std::string& server, const std::string& message,
-                          const admin_answer<void>& answer) {
-  const auto fail_with = [&strand = replica.sessions().strand(), answer](const std::string& whole) {
-    strand.post([answer, whole] { answer(registry::refuse({errc::conflict, whole})); });
-  };
+                          std::int64_t since_ms, const admin_answer<void>& answer) {
   const auto state = replica.current();
   const auto* reported = state->nodes.servers.find(server);
-  if (problems::has_details(message)) return fail_with(message);
-  if (reported == nullptr || is_down(*state, reported->node)) return fail_with(message);
+  if (reported == nullptr || is_down(*state, reported->node)) return fail_soon(replica, message, answer);
   const auto conclude = [=, &replica](const deployment::request_outcome& read) {
     const auto* chunk = read ? std::get_if<node_protocol::file_chunk>(&*read) : nullptr;
     std::string lines = chunk != nullptr ? chunk->text : "";
@@ -239,10 +252,9 @@ void fail_with_last_lines(service& replica, const std::string& server, const std
     const auto latest = replica.current();
     if (const auto* now = latest->nodes.servers.find(server); now != nullptr) {
       const auto& failure = now->status.condition.last_failure;
-      const bool is_same_failure = !failure.cause.empty() && message.find(failure.cause) != std::string::npos;
-      if (is_same_failure) lines = failure.output;
+      if (failure.time_ms > since_ms) lines = failure.output;
     }
-    fail_with(problems::with_output(message, lines));
+    fail_soon(replica, problems::with_output(message, lines), answer);
   };
   const node_protocol::file_read read{node_protocol::file_kind::log, std::string{node_protocol::last_lines_log}};
   replica.nodes().send(reported->node, node_protocol::inspect{server, read}, conclude);

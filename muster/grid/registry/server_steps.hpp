@@ -46,9 +46,10 @@ void prove(service& replica, const std::string& server, duration stable_time, co
 /// The second part of `prove`: watches the server for `stable_time`. Call it on the strand, when the server has just
 /// passed its check.
 void observe(service& replica, const std::string& server, duration stable_time, const admin_answer<void>& answer);
-/// Fails `answer` with `message`, followed by the last lines of the server's output.
+/// Fails `answer` with `message`, followed by the last lines of the server's output. If a process has failed after
+/// `since_ms`, these are the lines of that process, although another may be running by now.
 void fail_with_last_lines(service& replica, const std::string& server, const std::string& message,
-                          const admin_answer<void>& answer);
+                          std::int64_t since_ms, const admin_answer<void>& answer);
 
 using server_step = std::function<void(const std::string& server, const admin_answer<void>&)>;
 /// Runs `step` for many servers concurrently. After a failure it starts no more steps, and answers with that failure.

@@ -4,71 +4,38 @@
 #include <utility>
 
 #include "muster/grid/catalog/release.hpp"
+#include "muster/grid/registry/admit_change.hpp"
 #include "muster/grid/registry/allocations.hpp"
-#include "muster/grid/registry/new_descriptors.hpp"
 
 namespace muster::registry {
 namespace {
 
 /// Returns a replica's client endpoints, or its internal endpoints if it has no client endpoints yet.
 std::string format_endpoints(byte_view encoded) {
-  const auto endpoints = decode_replica_endpoints(encoded);
+  const auto endpoints = decode_replica_report(encoded);
   if (!endpoints) return {};
   const auto& published = endpoints->published;
   return catalog::endpoints_text((published.client.is_null() ? published.internal : published.client).view());
 }
 
 bool cannot_rejoin(byte_view encoded) {
-  const auto endpoints = decode_replica_endpoints(encoded);
+  const auto endpoints = decode_replica_report(encoded);
   return endpoints && !endpoints->condition.version.empty() &&
          !catalog::is_at_least(endpoints->condition.version, catalog::release_with::rejoin);
 }
 
 bool is_short_of_room(byte_view encoded) {
-  const auto endpoints = decode_replica_endpoints(encoded);
-  return endpoints && !endpoints->condition.disk_warning.empty();
+  const auto endpoints = decode_replica_report(encoded);
+  return endpoints && endpoints->condition.disk.fault != node_protocol::disk_fault::none;
 }
 
-replica_endpoints with_name(replica_endpoints endpoints, const std::string& name) {
+replica_report with_name(replica_report endpoints, const std::string& name) {
   endpoints.published.name = name;
   return endpoints;
 }
 
-bool deploys(const catalog::change& change) {
-  return std::holds_alternative<catalog::add_application>(change) ||
-         std::holds_alternative<catalog::sync_application>(change) ||
-         std::holds_alternative<catalog::update_application>(change) ||
-         std::holds_alternative<catalog::set_rollout>(change);
-}
-
 bool ends_process(replication::event_kind kind) {
   return kind == replication::event_kind::start_refused || kind == replication::event_kind::storage_failed;
-}
-
-/// Fails if the change uses a feature for which a node or a replica is too old. An old node would start the server
-/// without the feature, and an old replica would send the server to such a node.
-result<void> check_feature(const deployment::server_feature& feature, const catalog::change& change,
-                           const publisher& published) {
-  const auto state = published.current();
-  std::set<std::string> old_nodes;
-  for (const auto& node : state->nodes.seen_nodes) {
-    if (node.protocol_version < feature.protocol_version) old_nodes.emplace(node.id());
-  }
-  auto replicas_are_new = published.check_all_run(feature.release);
-  if (replicas_are_new && old_nodes.empty()) return {};
-  for (const auto& node : nodes_that_need(feature, change, state->view.state)) {
-    if (!replicas_are_new) return replicas_are_new;
-    if (!old_nodes.contains(node)) continue;
-    return fail(errc::incompatible,
-                "node '{}' is too old for a server's {}, which this change uses; upgrade Muster on that node", node,
-                feature.name);
-  }
-  return {};
-}
-
-void begin_history(catalog::change& change) {
-  if (auto* sync = std::get_if<catalog::sync_application>(&change)) sync->begins_history = true;
-  if (auto* update = std::get_if<catalog::update_application>(&change)) update->begins_history = true;
 }
 
 }  // namespace
@@ -90,12 +57,9 @@ service::service(const service_options& options, const ports& dependencies, std:
                metrics_, dependencies.arbiter},
               options.replica_trace,
               seed},
-      publisher_{options.instance_name,
-                 with_name(options.own_endpoints, name_),
-                 driver_,
-                 dependencies.log,
-                 dependencies.wall_clock_ms,
-                 options.services},
+      publisher_{
+          {options.instance_name, with_name(options.own_endpoints, name_), options.services, options.nodes.is_moving},
+          {dependencies.strand, driver_, dependencies.log, dependencies.wall_clock_ms}},
       nodes_{dependencies.strand,
              dependencies.log,
              dependencies.metrics,
@@ -105,12 +69,12 @@ service::service(const service_options& options, const ports& dependencies, std:
              [this](const deployment::node_news& news) { trust_.handle_node(news); }},
       sessions_{dependencies.strand, dependencies.metrics, options.sessions},
       allocations_{std::make_unique<allocations>(
-          allocations::ports{dependencies.strand, publisher_, sessions_, nodes_, dependencies.metrics}, seed)},
+          allocations::ports{dependencies.strand, current_, sessions_, nodes_, dependencies.metrics}, seed)},
       instances_{
           options.services,
-          {dependencies.strand, publisher_, audit_, dependencies.prober, std::bind_front(&service::propose_here, this),
+          {dependencies.strand, current_, audit_, dependencies.prober, std::bind_front(&service::propose_here, this),
            std::bind_front(&replication_driver::barrier, &driver_), dependencies.wall_clock_ms, inspections_}},
-      waker_{dependencies.strand, publisher_, nodes_, dependencies.log},
+      waker_{dependencies.strand, current_, nodes_, dependencies.log},
       agents_{name_,
               options.services,
               options.arbiter_endpoints,
@@ -118,12 +82,15 @@ service::service(const service_options& options, const ports& dependencies, std:
               dependencies.roster,
               {dependencies.strand, dependencies.log, publisher_, nodes_, waker_, dependencies.wall_clock_ms}},
       trust_{dependencies.trust,
-             {dependencies.strand, dependencies.log, audit_, publisher_, nodes_, agents_.roster(),
+             {dependencies.strand, dependencies.log, audit_, current_,
+              std::bind_front(&registry::publisher::known_views, &publisher_), nodes_, agents_.roster(),
               dependencies.wall_clock_ms}},
       registrar_{{name_, options.dynamic_registration, options.nodes.is_moving},
-                 {dependencies.strand, driver_, publisher_, nodes_, dependencies.peers, dependencies.log, audit_,
-                  trust_.machines()}},
-      roles_{{dependencies.strand, driver_, publisher_}, options.nodes},
+                 {dependencies.strand, driver_, current_, nodes_, dependencies.peers, dependencies.log, audit_,
+                  trust_.machines(), std::bind_front(&service::propose_here, this)}},
+      roles_{{dependencies.strand, driver_, publisher_, dependencies.peers, audit_,
+              [this] { listener_.on_exit_required(/*reason=*/{}); }},
+             options.nodes},
       accepts_deployments_{options.accepts_deployments} {}
 
 service::~service() = default;
@@ -140,7 +107,6 @@ result<std::unique_ptr<service>> service::make(service_options options, const po
   options.replication.has_arbiter = dependencies.arbiter != nullptr;
   options.nodes.replica_name = options.replication.name;
   std::unique_ptr<service> instance{new service{options, dependencies, seed}};
-  if (options.nodes.is_moving) instance->publisher_.set_move_trouble({});
   if (auto loaded = instance->load(options.replication); !loaded) return fail(std::move(loaded).error());
   return instance;
 }
@@ -237,11 +203,10 @@ void service::follow_role(instant now) {
     listener_.on_awaits_founding(awaits_founding_);
     publisher_.republish();
   }
-  const bool refuses_changes =
-      replica.current_phase() == replication::phase::serving &&
-      (!replica.can_acknowledge(now) || publisher_.own_endpoints().condition.has_failing_disk());
-  if (refuses_changes != publisher_.own_endpoints().refuses_changes) {
-    auto endpoints = publisher_.own_endpoints();
+  const bool refuses_changes = replica.current_phase() == replication::phase::serving &&
+                               (!replica.can_acknowledge(now) || (*current()->own_report).condition.has_failing_disk());
+  if (refuses_changes != (*current()->own_report).refuses_changes) {
+    auto endpoints = (*current()->own_report);
     endpoints.refuses_changes = refuses_changes;
     announce(endpoints);
     strand_.post([] {});  // trigger another turn, which sends the announcement
@@ -253,8 +218,8 @@ void service::follow_services() {
   if (!agents_.awaits_agents()) publisher_.confirm_services();
   agents_.serve();
   instances_.follow_state();
-  if (instances_.monitor().pauses_removal() != publisher_.own_endpoints().pauses_removal) {
-    auto endpoints = publisher_.own_endpoints();
+  if (instances_.monitor().pauses_removal() != (*current()->own_report).pauses_removal) {
+    auto endpoints = (*current()->own_report);
     endpoints.pauses_removal = !endpoints.pauses_removal;
     announce(endpoints);
     strand_.post([] {});  // trigger another turn, which sends the announcement
@@ -275,13 +240,13 @@ void service::announce_members(instant now) {
     for (const auto& known : replica.known_replicas()) {
       if (known.name != name_) slaves.try_emplace(known.name);
       if (state->replicas->find(known.name) != nullptr) continue;
-      const auto told = decode_replica_endpoints(known.endpoints);
+      const auto told = decode_replica_report(known.endpoints);
       if (told && std::ranges::count(told->full_slaves, known.name) != 0) full_slaves.push_back(known.name);
     }
   }
   const auto& roster = agents_.roster().summary();
   auto disputes = replica.open_disputes(now);
-  const auto& announced = publisher_.own_endpoints();
+  const auto& announced = (*current()->own_report);
   if (slaves == announced.slaves && roster == announced.roster && disputes == announced.disputes &&
       trust_.revoked() == announced.revoked && driver_.undecided_tail() == announced.undecided_tail &&
       full_slaves == announced.full_slaves) {
@@ -318,7 +283,7 @@ void service::handle_event(const replication::event& core_event) {
   if (ends_process(core_event.kind)) listener_.on_exit_required(core_event.message);
   if (core_event.kind == replication::event_kind::took_over) audit_.add({{}, "take_over", name_, core_event.message});
   // Republish the endpoints, because the identities of the registry's own objects depend on the role.
-  if (core_event.kind == replication::event_kind::became_slave) publisher_.set_endpoints(publisher_.own_endpoints());
+  if (core_event.kind == replication::event_kind::became_slave) publisher_.set_report((*current()->own_report));
   publisher_.republish();
 }
 
@@ -333,45 +298,9 @@ void service::propose(catalog::change change, change_done done) {
 }
 
 void service::propose_here(catalog::change change, change_done done) {
-  if (!accepts_deployments_ && deploys(change)) {
-    return done(fail(errc::permission_denied,
-                     "this grid does not accept deployments (Muster.Registry.Deployments=0); with `muster agent`, use "
-                     "--tls instead of --insecure"));
-  }
-  if (current()->is_moving && (deploys(change) || std::holds_alternative<catalog::remove_application>(change))) {
-    return done(
-        fail(errc::conflict,
-             "applications cannot change during the migration from IceGrid, because IceGrid's nodes would delete "
-             "the servers that IceGrid's registry does not know; finish the migration first"));
-  }
-  if (deploys(change) && !check_all_run(catalog::release_with::strategies)) catalog::omit_strategy(change);
-  const auto checked = publisher_.check_all_run(catalog::version_needed_for(change));
-  if (!checked) return done(fail(checked.error()));
-  if (deploys(change)) {
-    const auto all_are_new = publisher_.check_all_run(catalog::release_with::extended_descriptors);
-    if (!all_are_new && deploys_what_0_2_refuses(change, current()->view.state)) return done(fail(all_are_new.error()));
-    for (const auto& feature : deployment::server_features) {
-      if (const auto usable = check_feature(feature, change, publisher_); !usable) return done(fail(usable.error()));
-    }
-    if (publisher_.check_all_run(catalog::release_with::application_versions)) begin_history(change);
-  }
+  const auto admitted = admit_change(change, *current(), publisher_.directory(), accepts_deployments_);
+  if (!admitted) return done(fail(admitted.error()));
   driver_.propose(change, std::move(done));
-}
-
-void service::set_move_trouble(std::string trouble) {
-  strand_.post([this, trouble = std::move(trouble)] { publisher_.set_move_trouble(trouble); });
-}
-
-void service::set_lost_address(std::string address) {
-  strand_.post([this, address = std::move(address)] { publisher_.set_lost_address(address); });
-}
-
-void service::repeat_from_icegrid(catalog::change change, std::string adapter, change_done done) {
-  const auto shared_done = std::make_shared<change_done>(std::move(done));
-  const auto posted = strand_.try_post([this, change = std::move(change), adapter = std::move(adapter), shared_done] {
-    registrar_.has_seen(adapter) ? (*shared_done)(replication::serial{}) : propose_here(change, *shared_done);
-  });
-  if (!posted) (*shared_done)(fail(posted.error()));
 }
 
 void service::barrier(change_done done) {
@@ -386,9 +315,9 @@ void service::describe(std::function<void(replication::status)> done) {
   strand_.post([this, done = std::move(done)] { done(driver_.replica().status()); });
 }
 
-void service::set_endpoints(replica_endpoints endpoints) {
+void service::set_endpoints(replica_report endpoints) {
   strand_.post([this, endpoints = std::move(endpoints)]() mutable {
-    auto own = publisher_.own_endpoints();
+    auto own = (*current()->own_report);
     own.published = std::move(endpoints.published);
     own.host = std::move(endpoints.host);
     announce(own);
@@ -397,19 +326,15 @@ void service::set_endpoints(replica_endpoints endpoints) {
 
 void service::set_url(std::string url) {
   strand_.post([this, url = std::move(url)] {
-    auto endpoints = publisher_.own_endpoints();
+    auto endpoints = (*current()->own_report);
     endpoints.url = url;
     announce(endpoints);
   });
 }
 
-void service::set_cluster(std::shared_ptr<const services::cluster_state> cluster) {
-  strand_.post([this, cluster = std::move(cluster)] { publisher_.set_cluster(cluster); });
-}
-
 void service::set_condition(node_protocol::daemon_condition condition) {
   strand_.post([this, condition = std::move(condition)] {
-    auto endpoints = publisher_.own_endpoints();
+    auto endpoints = (*current()->own_report);
     const auto before = std::exchange(endpoints.condition, condition);
     if (before != condition) announce(endpoints);
     // If the disk has begun to fail, switch over now. Otherwise the master would keep its role until a write fails,
@@ -422,7 +347,7 @@ void service::set_condition(node_protocol::daemon_condition condition) {
 
 void service::set_driven_rollouts(std::vector<std::uint64_t> row_keys, std::vector<std::string> users,
                                   std::vector<std::string> ids, std::map<std::string, std::string> waits) {
-  auto endpoints = publisher_.own_endpoints();
+  auto endpoints = (*current()->own_report);
   endpoints.driven_rollouts = std::move(row_keys);
   endpoints.rollout_users = std::move(users);
   endpoints.rollout_ids = std::move(ids);
@@ -430,91 +355,13 @@ void service::set_driven_rollouts(std::vector<std::uint64_t> row_keys, std::vect
   announce(endpoints);
 }
 
-void service::announce(const replica_endpoints& endpoints) {
-  publisher_.set_endpoints(endpoints);
+void service::announce(const replica_report& endpoints) {
+  publisher_.set_report(endpoints);
   driver_.replica().handle_endpoints(encode(endpoints), strand_.now());
-}
-
-void service::list_replicas(
-    std::function<void(const std::vector<problems::replica_view>&, const replication::status&)> done) {
-  if (const auto state = current(); state->is_stalled) {
-    replication::status status;
-    status.role = state->role;
-    status.master_name = state->master_name;
-    if (!state->term.is_none()) status.history.terms.begin(state->term, replication::serial{1});
-    return done({{.name = name_, .condition = state->replicas->find(name_)->condition}}, status);
-  }
-  strand_.post([this, done = std::move(done)] { done(publisher_.all_replicas(), driver_.replica().status()); });
-}
-
-void service::retire_agent(const std::string& name, std::function<void(const result<void>&)> done) {
-  strand_.post([this, name, done = std::move(done)] {
-    const auto state = current();
-    const auto* node = state->nodes.activity.nodes.find(name);
-    if (node != nullptr && node->presence == locator::node_presence::responsive) {
-      return done(fail(errc::conflict, "node '{}' is running, so it cannot be forgotten; stop it first", name));
-    }
-    for (const auto& server : state->view.state.servers()) {
-      if (server.entry.node != name) continue;
-      return done(fail(errc::conflict,
-                       "server '{}' is deployed on node '{}'; move or remove that server before you forget the node",
-                       server.id(), name));
-    }
-    // Answer after this turn has published the change.
-    strand_.post([done, outcome = agents_.roster().forget(name)] { done(outcome); });
-  });
-}
-
-void service::shut_down_replica(const requester& caller, const std::string& name,
-                                std::function<void(result<void>)> done) {
-  strand_.post([this, caller, name, done = std::move(done)] {
-    const auto slave = driver_.replica().slave_peer(name);
-    if (name != name_ && !slave) return done(fail(errc::not_found, "no active replica is named '{}'", name));
-    audit_.add({caller, "shut_down_replica", name});
-    if (slave) peers_.shut_down(*slave);
-    done({});
-    if (name == name_) listener_.on_exit_required(/*reason=*/{});
-  });
-}
-
-void service::handle_message(replication::peer_id from, replication::message message) {
-  strand_.post(
-      [this, from, message = std::move(message)]() mutable { driver_.handle_message(from, std::move(message)); });
-}
-
-void service::handle_peer_gone(replication::peer_id peer) {
-  strand_.post([this, peer] { driver_.replica().handle_peer_gone(peer, strand_.now()); });
-}
-
-void service::handle_discovery_complete(std::uint64_t round) {
-  strand_.post([this, round] { driver_.replica().handle_discovery_complete(round, strand_.now()); });
-}
-
-void service::handle_locators(std::vector<std::string> addresses, std::uint64_t round) {
-  strand_.post(
-      [this, round, addresses = std::move(addresses)] { driver_.replica().handle_locators(addresses, round); });
-}
-
-void service::handle_contact(replication::contact outcome, std::uint64_t round) {
-  strand_.post([this, round, outcome = std::move(outcome)] { driver_.replica().handle_contact(outcome, round); });
-}
-
-void service::handle_slow_lookup(std::uint64_t round) {
-  strand_.post([this, round] { driver_.replica().handle_slow_lookup(round); });
-}
-
-void service::forget_replica(replication::replica_info replica) {
-  strand_.post([this, replica = std::move(replica)] { driver_.replica().forget_replica(replica, strand_.now()); });
 }
 
 void service::with_replica(std::function<void(const replication::replica&)> use) {
   strand_.post([this, use = std::move(use)] { use(driver_.replica()); });
-}
-
-void service::handle_shut_down(replication::peer_id from) {
-  strand_.post([this, from] {
-    if (driver_.replica().master_peer() == from) listener_.on_exit_required(/*reason=*/{});
-  });
 }
 
 }  // namespace muster::registry

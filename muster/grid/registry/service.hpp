@@ -19,7 +19,7 @@
 #include "muster/grid/registry/registrar.hpp"
 #include "muster/grid/registry/replica_inspections.hpp"
 #include "muster/grid/registry/replica_metrics.hpp"
-#include "muster/grid/registry/replication_driver.hpp"
+#include "muster/grid/registry/replication_inbox.hpp"
 #include "muster/grid/registry/role_keeper.hpp"
 #include "muster/grid/registry/session_registry.hpp"
 #include "muster/grid/registry/transport.hpp"
@@ -31,7 +31,7 @@ class allocations;
 
 struct service_options {
   std::string instance_name;
-  replica_endpoints own_endpoints;  ///< this replica's endpoints at the start; `set_endpoints` replaces them
+  replica_report own_endpoints;  ///< this replica's endpoints at the start; `set_endpoints` replaces them
   bool dynamic_registration{false};
   replication::options replication;  ///< `service::make` sets its `endpoints` from `own_endpoints`
   session::session_options sessions;
@@ -119,9 +119,10 @@ class service {
   /// giving an answer that is based on `current()`, such as "there is nothing to remove". Fails like `propose`.
   void barrier(change_done done);
 
-  /// Starts one server of an idle on-demand service; see `waker::wake`.
-  void start_service(services::wake_request wanted) { waker_.wake(std::move(wanted)); }
-
+  [[nodiscard]] executor& strand() const noexcept { return strand_; }
+  [[nodiscard]] registry::publisher& publisher() noexcept { return publisher_; }
+  [[nodiscard]] replication_inbox& inbox() noexcept { return inbox_; }
+  [[nodiscard]] registry::waker& waker() noexcept { return waker_; }
   [[nodiscard]] session_registry& sessions() noexcept { return sessions_; }
   [[nodiscard]] allocations& allocation_service() noexcept { return *allocations_; }
   [[nodiscard]] registrar& registrations() noexcept { return registrar_; }
@@ -140,7 +141,7 @@ class service {
 
   /// Replaces this replica's own endpoints and announces them to the other replicas. The process calls this, for
   /// example, after it has opened the client endpoints.
-  void set_endpoints(replica_endpoints endpoints);
+  void set_endpoints(replica_report endpoints);
   /// Sets this replica's version and its disk and certificate warnings, and announces them to the other replicas.
   /// `set_endpoints` leaves them unchanged.
   void set_condition(node_protocol::daemon_condition condition);
@@ -149,47 +150,8 @@ class service {
   /// Announces the rollouts that this master drives, and the user who has begun each. Call it on the strand.
   void set_driven_rollouts(std::vector<std::uint64_t> row_keys, std::vector<std::string> users,
                            std::vector<std::string> ids, std::map<std::string, std::string> waits);
-  /// Fails with `incompatible` unless all other replicas run at least the release `needed`. Call it on the strand.
-  [[nodiscard]] result<void> check_all_run(catalog::release needed) const { return publisher_.check_all_run(needed); }
-  /// Reports a problem of the migration from IceGrid. An empty text clears it.
-  void set_move_trouble(std::string trouble);
-  /// Reports that the machine no longer has this address of the replica. An empty text clears the problem.
-  void set_lost_address(std::string address);
-  /// Proposes a change that was copied from IceGrid. Does nothing if `adapter` has registered here in the meantime,
-  /// because that registration is newer.
-  void repeat_from_icegrid(catalog::change change, std::string adapter, change_done done);
-  void set_cluster(std::shared_ptr<const services::cluster_state> cluster);
-  /// Passes the list of all replicas (`publisher::all_replicas`) and the replication status, taken at the same moment,
-  /// to `done`. A stalled replica lists only itself.
-  void list_replicas(std::function<void(const std::vector<problems::replica_view>&, const replication::status&)> done);
-  /// Publishes that the strand hangs, and redirects clients to the new master `successor`, if any. Does nothing unless
-  /// `seen` is still the current state.
-  void show_stall(std::shared_ptr<const published_state> seen, const std::string& successor) {
-    publisher_.show_stall(std::move(seen), successor);
-  }
-  /// Makes all replicas forget a missing agent. Fails with `not_found`, or with `conflict` while the agent answers or a
-  /// server is deployed on it.
-  void retire_agent(const std::string& name, std::function<void(const result<void>&)> done);
-
-  /// Shuts down the named replica. Fails with `not_found` unless it is this replica or an active slave.
-  void shut_down_replica(const requester& caller, const std::string& name, std::function<void(result<void>)> done);
-
-  // The transport calls the following functions, from any thread.
-  void handle_message(replication::peer_id from, replication::message message);
-  void handle_peer_gone(replication::peer_id peer);
-  /// Ends a search for other replicas (`transport::discover`): each one has answered or is unreachable.
-  void handle_discovery_complete(std::uint64_t round);
-  /// These functions report on a search for other replicas: the addresses to which the locators resolved, the outcome
-  /// of contacting one peer, and a pending DNS lookup.
-  void handle_locators(std::vector<std::string> addresses, std::uint64_t round);
-  void handle_contact(replication::contact outcome, std::uint64_t round);
-  void handle_slow_lookup(std::uint64_t round);
-  /// Forgets a known replica, because a replica of another database has answered at its address.
-  void forget_replica(replication::replica_info replica);
   /// Runs `use` on the strand, so that the transport can learn which peer is the master or an active slave.
   void with_replica(std::function<void(const replication::replica&)> use);
-  /// Shuts this process down if `from` is this replica's master.
-  void handle_shut_down(replication::peer_id from);
 
  private:
   /// The progress of the start-up. The stage is `serving` once `listener::on_serving` has been called.
@@ -210,7 +172,7 @@ class service {
   void announce_members(instant now);
   void follow_role(instant now);
   void publish_batch();
-  void announce(const replica_endpoints& endpoints);
+  void announce(const replica_report& endpoints);
   void handle_event(const replication::event& core_event);
 
   std::string name_;
@@ -226,12 +188,14 @@ class service {
   replica_metrics metrics_;
   replication_driver driver_;
   replica_inspections inspections_{name_, strand_, driver_, peers_};
-  publisher publisher_;
+  replication_inbox inbox_{strand_, driver_};
+  registry::publisher publisher_;
+  const state_source current_{[this] { return current(); }};
   node_registry nodes_;
   session_registry sessions_;
   std::unique_ptr<allocations> allocations_;
   instance_registry instances_;
-  waker waker_;
+  registry::waker waker_;
   agent_registry agents_;
   trust_keeper trust_;
   registrar registrar_;

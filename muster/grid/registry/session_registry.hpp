@@ -56,8 +56,6 @@ class session_registry {
   /// Fails if another session holds the lock. Call it only on the strand.
   [[nodiscard]] session::update_lock::outcome check_lock(session::session_id id) const { return lock_.check(id); }
 
-  [[nodiscard]] executor& strand() const noexcept { return strand_; }
-
   // Handles the sessions' timeouts. `registry::service` calls this and the following functions on the strand.
   void tick(instant now);
   [[nodiscard]] instant next_deadline() const noexcept { return table_.next_deadline(); }

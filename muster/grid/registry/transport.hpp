@@ -17,11 +17,12 @@ class transport {
   transport& operator=(const transport&) = delete;
   virtual ~transport() = default;
 
-  /// Sends the message, or drops it if it cannot be sent. Calls `service::handle_peer_gone` when a peer is gone.
+  /// Sends the message, or drops it if it cannot be sent. Calls `replication_inbox::handle_peer_gone` when a peer is
+  /// gone.
   virtual void send(replication::outgoing message) = 0;
 
   /// Asks every reachable replica to describe itself, in parallel and within a time limit. Then calls
-  /// `service::handle_discovery_complete`.
+  /// `replication_inbox::handle_discovery_complete`.
   virtual void discover(replication::discover request) = 0;
 
   /// On a slave: forwards a server's registration to the master. `done` is called once, on any thread, within the

@@ -50,7 +50,7 @@ result<void> trust_keeper::revoke_here(const requester& caller, const std::strin
   const trust::revocations::value_type entry{name, until_ms.value_or(std::max(now_ms, newest_ms))};
   // Refuse to revoke the master. Compare with the last known master, because a slave without a master may merely be
   // partitioned from it.
-  if (name == ports_.publisher.current()->last_master_name && entry.second >= newest_ms) {
+  if (name == ports_.current()->last_master_name && entry.second >= newest_ms) {
     return fail(errc::conflict,
                 "'{}' is the master, so its certificate cannot be revoked; first promote another replica with `muster "
                 "replicas promote`",
@@ -68,7 +68,7 @@ void trust_keeper::handle_replica(const trust::peer& origin, const replication::
   ports_.strand.post([this, origin, name = sender.name, endpoints = sender.endpoints] {
     if (trust::is_revoked(revoked_, origin.certificate)) return;
     machines_.handle_replica(name, origin);
-    if (const auto decoded = decode_replica_endpoints(endpoints)) take(origin.certificate, decoded->revoked);
+    if (const auto decoded = decode_replica_report(endpoints)) take(origin.certificate, decoded->revoked);
   });
 }
 
@@ -108,7 +108,7 @@ void trust_keeper::save() {
 }
 
 void trust_keeper::turn(instant now) {
-  const auto state = ports_.publisher.current();
+  const auto state = ports_.current();
   if (std::exchange(replicas_, state->replicas) != state->replicas) {
     for (const auto& replica : replicas_->replicas) {
       // Merge the other replica's revocations. They may have been relayed by the master, without the sender's
@@ -125,11 +125,9 @@ void trust_keeper::turn(instant now) {
 
 void trust_keeper::answer_callers(instant now) {
   for (auto& caller : std::exchange(callers_, {})) {
-    const auto state = ports_.publisher.current();
+    const auto state = ports_.current();
     const auto& entry = *revoked_.find(caller.name);
-    auto replicas = ports_.publisher.replica_views();
-    ports_.publisher.add_inactive_replicas(replicas);
-    auto pending = find_pending(entry, *state, replicas, ports_.roster.lost(), machines());
+    auto pending = find_pending(entry, *state, ports_.known_replicas(), ports_.roster.lost(), machines());
     const bool expects_more =
         std::ranges::count(pending, pending_daemon::reason::unconfirmed, &pending_daemon::cause) != 0;
     if (expects_more && now < caller.deadline) {

@@ -9,7 +9,7 @@
 #include "muster/base/executor.hpp"
 #include "muster/grid/registry/machine_keeper.hpp"
 #include "muster/grid/registry/node_registry.hpp"
-#include "muster/grid/registry/publisher.hpp"
+#include "muster/grid/registry/published_state.hpp"
 #include "muster/grid/registry/revocation_report.hpp"
 #include "muster/grid/registry/roster_keeper.hpp"
 
@@ -37,7 +37,8 @@ class trust_keeper {
     executor& strand;
     event_log& log;
     audit_trail& audit;
-    const registry::publisher& publisher;
+    state_source current;
+    std::function<std::vector<problems::replica_view>()> known_replicas;
     node_registry& nodes;
     const roster_keeper& roster;
     std::function<std::int64_t()> wall_clock_ms;

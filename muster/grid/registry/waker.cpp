@@ -20,7 +20,7 @@ void waker::wake(services::wake_request wanted) {
 
 void waker::start_one(const services::wake_request& wanted) {
   using node_protocol::server_state;
-  const auto state = published_.current();
+  const auto state = current_();
   const auto now = strand_.now();
   std::erase_if(asked_at_, [&](const auto& entry) { return entry.second < now - restart_pause_after_failure; });
 

@@ -2,10 +2,11 @@
 
 #include <map>
 #include <string>
+#include <utility>
 #include "muster/base/event.hpp"
 #include "muster/base/executor.hpp"
 #include "muster/grid/registry/node_registry.hpp"
-#include "muster/grid/registry/publisher.hpp"
+#include "muster/grid/registry/published_state.hpp"
 #include "muster/grid/services/wake.hpp"
 
 namespace muster::registry {
@@ -14,8 +15,8 @@ namespace muster::registry {
 /// that wait at different replicas share one start.
 class waker {
  public:
-  waker(executor& strand, const publisher& published, node_registry& nodes, event_log& log)
-      : strand_{strand}, published_{published}, nodes_{nodes}, log_{log} {}
+  waker(executor& strand, state_source current, node_registry& nodes, event_log& log)
+      : strand_{strand}, current_{std::move(current)}, nodes_{nodes}, log_{log} {}
 
   /// Requests the start of a server. There is no reply: the caller watches the service view, and repeats the request
   /// while it waits. Any thread may call it.
@@ -25,7 +26,7 @@ class waker {
   void start_one(const services::wake_request& wanted);
 
   executor& strand_;
-  const publisher& published_;
+  const state_source current_;
   node_registry& nodes_;
   event_log& log_;
   /// When each server's start request was answered, or `instant_never` while it is pending. Entries expire after 1 s.

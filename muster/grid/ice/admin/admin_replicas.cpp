@@ -46,7 +46,7 @@ void admin_servant::getRegistryAdminAsync(std::string name, proxy_reply response
 void admin_servant::shutdownRegistryAsync(std::string name, done response, exception_callback exception,
                                           const Ice::Current&) {
   name = snapshot()->replica_meant_by(name);
-  host_->service().shut_down_replica(
+  host_->service().roles().shut_down(
       session_, name,
       [host = host_, name, response = std::move(response),
        exception = std::move(exception)](const result<void>& outcome) {
@@ -79,7 +79,7 @@ void admin_servant::getAllRegistryNamesAsync(reply<Ice::StringSeq> response, exc
 }
 
 void admin_servant::shutdownAsync(done response, exception_callback exception, const Ice::Current&) {
-  host_->service().shut_down_replica(
+  host_->service().roles().shut_down(
       session_, host_->settings().replica_name,
       [response = std::move(response), exception = std::move(exception)](const result<void>& outcome) {
         outcome ? response() : exception(to_deployment_exception(outcome.error()));

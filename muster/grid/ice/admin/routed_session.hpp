@@ -58,7 +58,7 @@ class routed_session : public std::enable_shared_from_this<routed_session> {
   /// Retries a failed ping of the router once, and then ends the session. `failure` is empty if the ping succeeded.
   void handle_ping_outcome(const std::string& failure);
   void give_up(event warning, const std::string& reason);
-  [[nodiscard]] executor& strand() const noexcept { return ports_.service.sessions().strand(); }
+  [[nodiscard]] executor& strand() const noexcept { return ports_.service.strand(); }
 
   const ports ports_;
   const session::session_id id_;

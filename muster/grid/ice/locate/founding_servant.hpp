@@ -4,17 +4,13 @@
 #include <functional>
 #include <memory>
 #include <string>
-#include <string_view>
 #include <utility>
 
 #include <Ice/Ice.h>
-#include <fmt/format.h>
+
+#include "muster/grid/node/protocol/peer_texts.hpp"
 
 namespace muster::ice {
-
-/// Identifies the error with which an empty replica rejects a locate request. Ice's `UnknownException` carries only a
-/// text, and released agents look for these words in it, so they must never be reworded.
-inline constexpr std::string_view empty_replica_marker = "no data yet";
 
 /// Serves as the locator of an empty replica that waits to bootstrap a grid. It tells other replicas this replica's
 /// internal endpoints, so that they can learn that it is empty. It rejects all other requests, because it has no data.
@@ -36,9 +32,7 @@ class founding_servant final : public Ice::Locator {
 
  private:
   [[noreturn]] void refuse() const {
-    throw Ice::UnknownException{
-        __FILE__, __LINE__,
-        fmt::format("replica '{}' has {}, and waits for the other replicas", replica_name_, empty_replica_marker)};
+    throw Ice::UnknownException{__FILE__, __LINE__, node_protocol::empty_replica_text(replica_name_)};
   }
 
   const std::string replica_name_;

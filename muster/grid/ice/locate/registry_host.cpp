@@ -94,8 +94,8 @@ result<void> registry_host::make_internal_adapter() {
   return {};
 }
 
-registry::replica_endpoints registry_host::endpoints() const {
-  registry::replica_endpoints out;
+registry::replica_report registry_host::endpoints() const {
+  registry::replica_report out;
   const auto& settings = options_.settings;
   out.host = options_.host_name;
   out.published.name = settings.replica_name;

@@ -93,7 +93,7 @@ class registry_host final : public registry::listener {
   [[nodiscard]] const Ice::ObjectAdapterPtr& internal_adapter() const noexcept { return internal_; }
   /// Where this replica can be reached now, for `service_options::own_endpoints`. Until the other adapters are made,
   /// only the internal endpoints are set.
-  [[nodiscard]] registry::replica_endpoints endpoints() const;
+  [[nodiscard]] registry::replica_report endpoints() const;
 
   /// Sets the service that the servants use. Call this once, before `start`.
   void attach(registry::service& service) noexcept { service_ = &service; }

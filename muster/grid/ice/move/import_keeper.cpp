@@ -117,7 +117,7 @@ void import_keeper::keep_reporting() {
   if (std::exchange(logged_trouble_, trouble) != trouble && !trouble.empty() && trouble != not_read_yet) {
     log_.write(event{severity::warning, "icegrid_move_hindered"}.with("message", trouble));
   }
-  service_.set_move_trouble(std::move(trouble));
+  service_.publisher().set_move_trouble(std::move(trouble));
   reporter_.at(reporter_.now() + keeper_interval, [this] { keep_reporting(); });
 }
 
@@ -278,7 +278,7 @@ result<void> import_keeper::repeat_changes(dynamic_entries& last_read, const dyn
 result<void> import_keeper::propose(catalog::change change, const std::string& adapter) {
   const auto outcome = std::make_shared<std::promise<result<void>>>();
   if (is_stopping_) return fail(errc::unavailable, "the replica is stopping");
-  service_.repeat_from_icegrid(std::move(change), adapter, [outcome](const auto& serial) {
+  service_.registrations().repeat_from_icegrid(std::move(change), adapter, [outcome](const auto& serial) {
     outcome->set_value(serial ? result<void>{}
                               : fail(serial.error().code, "a registration in IceGrid cannot be copied to Muster: {}",
                                      serial.error().message));

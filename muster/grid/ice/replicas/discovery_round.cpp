@@ -82,16 +82,17 @@ void replica_transport::discovery_round::update(const std::function<void()>& cha
 // open past the deadline at which the replication core makes its decision.
 void replica_transport::discovery_round::report_rejections() const {
   for (const auto& contact : ledger_.contacts()) {
-    if (contact.outcome == replication::reach::rejected) transport_->service().handle_contact(contact, question_.round);
+    if (contact.outcome == replication::reach::rejected)
+      transport_->service().inbox().handle_contact(contact, question_.round);
   }
 }
 
 void replica_transport::discovery_round::complete() {
   if (std::exchange(is_complete_, true)) return;
   auto& service = transport_->service();
-  service.handle_locators(ledger_.listed_addresses(), question_.round);
-  for (const auto& contact : ledger_.contacts()) service.handle_contact(contact, question_.round);
-  service.handle_discovery_complete(question_.round);
+  service.inbox().handle_locators(ledger_.listed_addresses(), question_.round);
+  for (const auto& contact : ledger_.contacts()) service.inbox().handle_contact(contact, question_.round);
+  service.inbox().handle_discovery_complete(question_.round);
 }
 
 // --- Locators ---
@@ -110,7 +111,7 @@ void replica_transport::discovery_round::start() {
 }
 
 void replica_transport::discovery_round::ask_known_replica(const replication::replica_info& known) {
-  const auto endpoints = registry::decode_replica_endpoints(known.endpoints);
+  const auto endpoints = registry::decode_replica_report(known.endpoints);
   if (!endpoints) return;
   const trail way{.recorded = {known}};
   if (const auto internal = decode(endpoints->published.internal)) {
@@ -166,7 +167,7 @@ void replica_transport::discovery_round::resolve(const Ice::EndpointPtr& endpoin
 }
 
 void replica_transport::discovery_round::handle_slow_lookup(const std::string& name) {
-  transport_->service().handle_slow_lookup(question_.round);
+  transport_->service().inbox().handle_slow_lookup(question_.round);
   log_once(event{severity::warning, "name_lookup_pending"}, name,
            "the name servers are slow, so this replica waits up to 30 s for this name before it creates a grid or "
            "becomes the master, except in a switchover or an automatic failover; check /etc/resolv.conf");
@@ -316,7 +317,7 @@ void replica_transport::discovery_round::handle_answer(const pending_question& a
     if (verdict != answer_verdict::counts) return;
     has_found_master_ |= is_serving_master(sender);
     // Deliver the answer inside `update`, so that the service gets it before the round completes.
-    transport_->service().handle_message(link.id(), answer);
+    transport_->service().inbox().handle_message(link.id(), answer);
   });
   if (verdict == answer_verdict::invited) link.send(invitation(question_, sender.name), replication::handshake_version);
 }
@@ -345,7 +346,7 @@ std::shared_ptr<Ice::ObjectPrx> replica_transport::discovery_round::decode(
 
 void replica_transport::discovery_round::note_advertised(const std::string& key,
                                                          const replication::self_description& replica) {
-  const auto endpoints = registry::decode_replica_endpoints(replica.endpoints);
+  const auto endpoints = registry::decode_replica_report(replica.endpoints);
   if (!endpoints) return;
   // An empty replica has published only its internal endpoints if it has just started, or runs a release before 0.9.0.
   const bool has_port = !endpoints->published.client.is_null();
@@ -386,7 +387,7 @@ void replica_transport::discovery_round::forget_strangers() {
     const trail& way = ledger_.trail_of(key);
     for (const auto& replica : way.recorded) {
       const bool is_kept = way.is_configured || way.is_listed;
-      if (!is_kept) transport_->service().forget_replica(replica);
+      if (!is_kept) transport_->service().inbox().forget_replica(replica);
       log_once(
           passed_over(), fmt::format("replica '{}'", replica.name),
           fmt::format("a registry with the unrelated database {} now answers at that replica's address{}", database,

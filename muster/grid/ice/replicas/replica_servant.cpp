@@ -82,7 +82,7 @@ void replica_servant::shutdownAsync(std::function<void()> response, std::functio
                                     const Ice::Current& current) {
   const auto transport = transport_.lock();
   if (transport && current.con) {
-    if (const auto link = transport->link_of(current.con)) transport->service().handle_shut_down(link->id());
+    if (const auto link = transport->link_of(current.con)) transport->service().roles().handle_shut_down(link->id());
   }
   response();
 }

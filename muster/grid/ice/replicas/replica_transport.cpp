@@ -258,7 +258,7 @@ void replica_transport::handle_closed(const Ice::ConnectionPtr& connection) {
     links_.erase(peer.value());
     std::erase_if(handshakes_, [&](const handshake& one) { return one.peer == peer; });
   }
-  service_->handle_peer_gone(peer);
+  service_->inbox().handle_peer_gone(peer);
   if (const auto asked = take_question(peer); asked.round) asked.round->handle_closed(asked);
 }
 
@@ -375,7 +375,7 @@ void replica_transport::handle_frame(const Ice::ConnectionPtr& connection, byte_
     const auto asked = take_question(link->id(), answer->round);
     if (asked.round) return asked.round->handle_answer(asked, *link, *answer);
   }
-  service_->handle_message(link->id(), std::move(**message));
+  service_->inbox().handle_message(link->id(), std::move(**message));
 }
 
 }  // namespace muster::ice

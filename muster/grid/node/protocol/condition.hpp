@@ -2,7 +2,6 @@
 
 #include <cstdint>
 #include <string>
-#include <string_view>
 
 #include "muster/base/instant.hpp"
 #include "muster/base/named_ports.hpp"
@@ -37,27 +36,35 @@ struct server_condition {
 
 /// How long a job may wait for a disk before the disk counts as hanging.
 inline constexpr duration disk_patience = std::chrono::seconds{10};
-/// The prefix of a disk warning if the disk hangs or rejects writes, as opposed to running low on space. Receivers
-/// match this text, so it is part of the wire format and must not be reworded.
-inline constexpr std::string_view disk_failure_lead = "a disk fails: ";
-/// The prefix of a warning that a certificate is unusable for a reason other than its dates. Receivers match this text,
-/// so it is part of the wire format and must not be reworded.
-inline constexpr std::string_view unusable_certificate_lead = "the certificate is unusable: ";
-/// The prefix of a warning that a certificate of the chain has expired, or is not valid yet. Receivers match this text,
-/// so it is part of the wire format and must not be reworded.
-inline constexpr std::string_view lapsed_certificate_lead = "new connections fail: ";
 
-/// The version and the health warnings of a node or a replica. Each warning is one sentence, or empty.
+/// A `failing` disk hangs or rejects writes. A `filling` one is running out of space.
+enum class disk_fault : std::uint8_t { none, filling, failing };
+
+struct disk_warning {
+  disk_fault fault{disk_fault::none};
+  std::string cause{};
+
+  friend bool operator==(const disk_warning&, const disk_warning&) = default;
+};
+
+/// A `lapsed` chain has a certificate that has expired, or is not valid yet. An `unusable` one has any other fault.
+enum class certificate_fault : std::uint8_t { none, expiring, lapsed, unusable };
+
+struct certificate_warning {
+  certificate_fault fault{certificate_fault::none};
+  std::string cause{};
+
+  friend bool operator==(const certificate_warning&, const certificate_warning&) = default;
+};
+
+/// The version and the health warnings of a node or a replica. Each warning travels as one sentence (peer_texts.hpp).
 struct daemon_condition {
   std::string version{};
-  std::string disk_warning{};
-  std::string certificate_warning{};
+  disk_warning disk{};
+  certificate_warning certificate{};
 
-  [[nodiscard]] bool has_failing_disk() const noexcept { return disk_warning.starts_with(disk_failure_lead); }
-  [[nodiscard]] bool has_invalid_certificate() const noexcept {
-    return certificate_warning.starts_with(unusable_certificate_lead) ||
-           certificate_warning.starts_with(lapsed_certificate_lead);
-  }
+  [[nodiscard]] bool has_failing_disk() const noexcept { return disk.fault == disk_fault::failing; }
+  [[nodiscard]] bool has_invalid_certificate() const noexcept { return certificate.fault >= certificate_fault::lapsed; }
 
   friend bool operator==(const daemon_condition&, const daemon_condition&) = default;
 };

@@ -9,6 +9,7 @@
 
 #include "muster/base/record_codec.hpp"
 #include "muster/grid/node/protocol/envelope.hpp"
+#include "muster/grid/node/protocol/peer_texts.hpp"
 
 namespace muster::node_protocol {
 namespace {
@@ -27,6 +28,8 @@ class message_writer : public record_writer<message_writer> {
   void put(const load_averages& load) {
     for (const float average : load) put(std::bit_cast<std::uint32_t>(average));
   }
+  void put(const disk_warning& warning) { put(to_text(warning)); }
+  void put(const certificate_warning& warning) { put(to_text(warning)); }
   void put(const server_condition& /*sent at the end of its report*/) {}
   void put(const chosen_port& /*sent at the end of its report*/) {}
   void put(const check_warning& /*sent at the end of its report*/) {}
@@ -110,6 +113,8 @@ class message_reader : public record_reader<message_reader> {
       require(std::isfinite(average));  // Replicas sort nodes by their load, and a NaN would break the sort.
     }
   }
+  void get(disk_warning& warning) { warning = parse_disk_warning(in_.string()); }
+  void get(certificate_warning& warning) { warning = parse_certificate_warning(in_.string()); }
   void get(server_condition& /*sent at the end of its report*/) {}
   void get(chosen_port& /*sent at the end of its report*/) {}
   void get(check_warning& /*sent at the end of its report*/) {}

@@ -1,5 +1,8 @@
 #include "muster/grid/registry/probes/check_warnings.hpp"
 
+#include <atomic>
+#include <memory>
+
 #include <chrono>
 #include <string_view>
 #include "muster/grid/registry/probes/own_machine.hpp"
@@ -7,7 +10,6 @@
 namespace muster::probes {
 namespace {
 
-constexpr std::string_view elsewhere_text = "it is on another machine";
 constexpr std::string_view loopback_text = "listens only on loopback, so other machines cannot call it";
 
 void find_failing_redirect(check_runner& runner, const descriptor::health_check& passed, const warning_done& done) {
@@ -17,12 +19,14 @@ void find_failing_redirect(check_runner& runner, const descriptor::health_check&
       .key = {},
       .check = {.timeout_ms = passed.timeout / std::chrono::milliseconds{1}, .verifies_tls = false},
       .targets = {passed}};
-  const auto only_here = [](const config::ip_address& address, std::uint16_t /*port*/) {
-    return own_machine()->has(address) ? result<void>{} : fail(errc::permission_denied, "{}", elsewhere_text);
+  const auto leads_elsewhere = std::make_shared<std::atomic<bool>>(false);
+  const auto only_here = [leads_elsewhere](const config::ip_address& address, std::uint16_t /*port*/) {
+    *leads_elsewhere = !own_machine()->has(address);
+    return *leads_elsewhere ? fail(errc::permission_denied, "it is on another machine") : result<void>{};
   };
-  runner.run(wanted, only_here, [done](const services::probe_outcome& outcome) {
+  runner.run(wanted, only_here, [done, leads_elsewhere](const services::probe_outcome& outcome) {
     const std::string_view output = outcome.output;
-    const bool fails = outcome.status == catalog::health::critical && !output.ends_with(elsewhere_text);
+    const bool fails = outcome.status == catalog::health::critical && !*leads_elsewhere;
     if (!fails || !outcome.was_redirected) return done(std::string{});
     done(fmt::format("its check passes only because a redirect counts as success, but the redirect's target fails: {}",
                      output.substr(0, output.find(" Output: "))));

@@ -10,12 +10,15 @@
 namespace muster::probes {
 namespace {
 
+using node_protocol::disk_fault;
+using node_protocol::disk_warning;
+
 constexpr std::chrono::seconds probe_interval{5};
 constexpr std::chrono::milliseconds probe_poll_interval{200};
 
-std::string check_all_space(const std::vector<std::filesystem::path>& directories) {
+disk_warning check_all_space(const std::vector<std::filesystem::path>& directories) {
   for (const auto& directory : directories) {
-    if (auto warning = check_space(directory); !warning.empty()) return warning;
+    if (auto warning = check_space(directory); warning.fault != disk_fault::none) return warning;
   }
   return {};
 }
@@ -29,11 +32,10 @@ condition_watch::condition_watch(subjects watched, std::function<void(node_proto
 }
 
 void condition_watch::begin_probe() {
-  std::packaged_task<std::string()> probe{[directories = watched_.directories] {
+  std::packaged_task<disk_warning()> probe{[directories = watched_.directories] {
     const auto warning = check_writing(directories.front());
-    const auto lack_of_space =
-        warning.starts_with(node_protocol::disk_failure_lead) ? "" : check_all_space(directories);
-    return lack_of_space.empty() ? warning : lack_of_space;
+    const auto lack_of_space = warning.fault == disk_fault::failing ? disk_warning{} : check_all_space(directories);
+    return lack_of_space.fault == disk_fault::none ? warning : lack_of_space;
   }};
   probe_ = probe.get_future();
   try {
@@ -53,16 +55,15 @@ void condition_watch::await_probe(instant deadline) {
     return;
   }
   if (strand_.now() >= deadline) {
-    report(fmt::format("{}'{}' hangs in a write", node_protocol::disk_failure_lead,
-                       watched_.directories.front().string()));
+    report({disk_fault::failing, fmt::format("'{}' hangs in a write", watched_.directories.front().string())});
   }
   strand_.at(strand_.now() + probe_poll_interval, [this, deadline] { await_probe(deadline); });
 }
 
-void condition_watch::report(std::string disk_warning) {
-  node_protocol::daemon_condition current{MUSTER_VERSION, std::move(disk_warning), watched_.certificate_warning()};
+void condition_watch::report(disk_warning disk) {
+  node_protocol::daemon_condition current{MUSTER_VERSION, std::move(disk), watched_.certificate_warning()};
   if (watched_.other_disk_warning && !current.has_failing_disk()) {
-    if (auto other = watched_.other_disk_warning(); !other.empty()) current.disk_warning = std::move(other);
+    if (auto other = watched_.other_disk_warning(); other.fault != disk_fault::none) current.disk = std::move(other);
   }
   if (!current.has_failing_disk()) watched_.on_sound_disk();
   if (std::exchange(last_, current) != current) on_change_(current);

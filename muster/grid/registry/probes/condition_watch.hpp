@@ -3,7 +3,6 @@
 #include <filesystem>
 #include <functional>
 #include <future>
-#include <string>
 #include <vector>
 
 #include "muster/grid/node/protocol/condition.hpp"
@@ -17,9 +16,9 @@ class condition_watch {
  public:
   struct subjects {
     std::vector<std::filesystem::path> directories;  ///< the directories to watch; test writes go only to the first
-    std::function<std::string()> certificate_warning;
-    std::function<std::string()> other_disk_warning{};  ///< optional: a further source of disk warnings
-    std::function<void()> on_sound_disk{[] {}};         ///< called after each probe that has found the disk working
+    std::function<node_protocol::certificate_warning()> certificate_warning;
+    std::function<node_protocol::disk_warning()> other_disk_warning{};  ///< optional: a further source of disk warnings
+    std::function<void()> on_sound_disk{[] {}};  ///< called after each probe that has found the disk working
   };
 
   /// Calls `on_change` once before it returns, and afterwards on the watch's thread.
@@ -28,12 +27,12 @@ class condition_watch {
  private:
   void begin_probe();
   void await_probe(instant deadline);
-  void report(std::string disk_warning);
+  void report(node_protocol::disk_warning disk);
 
   const subjects watched_;
   const std::function<void(node_protocol::daemon_condition)> on_change_;
   node_protocol::daemon_condition last_;
-  std::future<std::string> probe_;
+  std::future<node_protocol::disk_warning> probe_;
   os::strand strand_{{.name = "condition"}};
 };
 

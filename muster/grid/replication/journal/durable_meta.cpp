@@ -4,7 +4,6 @@
 #include <string>
 
 #include "muster/base/codec.hpp"
-#include "muster/base/tagged_codec.hpp"
 
 namespace muster::replication {
 

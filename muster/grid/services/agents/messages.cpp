@@ -2,27 +2,18 @@
 
 #include <utility>
 #include "muster/base/prng.hpp"
-#include "muster/base/record_codec.hpp"
+#include "muster/grid/catalog/service_format.hpp"
 
 namespace muster::agents {
 namespace {
 
-struct agent_writer : record_writer<agent_writer> {
-  using record_writer::put;
+struct agent_writer : catalog::basic_service_writer<agent_writer> {};
 
-  void put(const catalog::agent_only_fields& /*never sent*/) {}
-};
+struct agent_reader : catalog::basic_service_reader<agent_reader> {
+  using basic_service_reader::basic_service_reader;
+  using basic_service_reader::get;
 
-struct agent_reader : record_reader<agent_reader> {
-  using record_reader::get;
-  using record_reader::record_reader;
-
-  // The second argument of `get_enum` is the highest valid enumerator.
-  void get(catalog::health& status) { status = get_enum(in_, catalog::health::critical); }
-  void get(catalog::check_kind& kind) { kind = get_enum(in_, catalog::check_kind::external); }
-  void get(catalog::host_role& role) { role = get_enum(in_, catalog::host_role::server); }
   void get(services::source& source) { source = get_enum(in_, services::source::replicas); }
-  void get(catalog::agent_only_fields& /*never sent*/) {}
   void get(hearing& heard) { heard = get_enum(in_, hearing::heard); }
   void get(topic_update& update) {
     get<topic_update>(update);

@@ -9,6 +9,7 @@
 #include "muster/grid/catalog/descriptor/plan.hpp"
 #include "muster/grid/catalog/descriptor/program_traits.hpp"
 #include "muster/grid/deployment/server_features.hpp"
+#include "muster/grid/node/protocol/peer_texts.hpp"
 #include "muster/grid/services/edits.hpp"
 #include "muster/grid/services/idle.hpp"
 
@@ -61,9 +62,9 @@ void add_warnings(findings& out, std::string_view daemon, const node_protocol::d
   const auto add = [&](kind found, const std::string& warning) {
     if (!warning.empty()) out.push_back({found, fmt::format("on {}, {}", daemon, warning)});
   };
-  add(condition.has_failing_disk() ? kind::disk_failing : kind::disk_filling, condition.disk_warning);
-  const bool is_unusable = condition.certificate_warning.starts_with(node_protocol::unusable_certificate_lead);
-  add(is_unusable ? kind::certificate_unusable : kind::certificate_expiring, condition.certificate_warning);
+  add(condition.has_failing_disk() ? kind::disk_failing : kind::disk_filling, to_text(condition.disk));
+  const bool is_unusable = condition.certificate.fault == node_protocol::certificate_fault::unusable;
+  add(is_unusable ? kind::certificate_unusable : kind::certificate_expiring, to_text(condition.certificate));
 }
 
 /// Whether the server is stopped on purpose: it has manual activation, and was never started, was stopped by an

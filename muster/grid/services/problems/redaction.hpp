@@ -21,7 +21,4 @@ inline constexpr std::string_view reload_marker = " rejected a reload:";
 /// one of the `*_marker` texts.
 [[nodiscard]] std::string_view without_secrets(std::string_view message);
 
-/// Whether the message has a part that may contain secrets, such as a server's output.
-[[nodiscard]] inline bool has_details(std::string_view message) { return without_secrets(message) != message; }
-
 }  // namespace muster::problems

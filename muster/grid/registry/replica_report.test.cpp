@@ -1,4 +1,4 @@
-#include "muster/grid/registry/replica_endpoints.hpp"
+#include "muster/grid/registry/replica_report.hpp"
 
 #include <gtest/gtest.h>
 
@@ -11,26 +11,28 @@ namespace {
 
 /// The struct has no `==`. But no two values have the same bytes, so a decoded one is right if it encodes to them
 /// again.
-void expect_golden_endpoints(const std::string& name, const replica_endpoints& sample) {
+void expect_golden_endpoints(const std::string& name, const replica_report& sample) {
   SCOPED_TRACE(name);
   const bytes expected = tests::golden("replica-endpoints-1").at(name);
   EXPECT_EQ(tests::as_hex(encode(sample)), tests::as_hex(expected));
-  EXPECT_EQ(tests::as_hex(encode(decode_replica_endpoints(expected).value())), tests::as_hex(expected));
+  EXPECT_EQ(tests::as_hex(encode(decode_replica_report(expected).value())), tests::as_hex(expected));
 }
 
 TEST(the_endpoints_of_a_replica, have_the_golden_bytes_with_each_appended_part) {
   const auto proxy_of = [](std::string_view name) { return catalog::encoded_proxy::indirect({name, ""}, "A"); };
-  replica_endpoints sample{.published = {.name = "r",
-                                         .client = proxy_of("c"),
-                                         .server = proxy_of("s"),
-                                         .internal = proxy_of("i"),
-                                         .session_manager = proxy_of("m"),
-                                         .admin_session_manager = proxy_of("a"),
-                                         .has_user_account_mapper = true},
-                           .host = "h"};
+  replica_report sample{.published = {.name = "r",
+                                      .client = proxy_of("c"),
+                                      .server = proxy_of("s"),
+                                      .internal = proxy_of("i"),
+                                      .session_manager = proxy_of("m"),
+                                      .admin_session_manager = proxy_of("a"),
+                                      .has_user_account_mapper = true},
+                        .host = "h"};
   expect_golden_endpoints("endpoints", sample);
 
-  sample.condition = {.version = "v", .disk_warning = "d", .certificate_warning = "e"};
+  sample.condition = {.version = "v",
+                      .disk = {node_protocol::disk_fault::filling, "d"},
+                      .certificate = {node_protocol::certificate_fault::expiring, "e"}};
   sample.driven_rollouts = {7};
   sample.pauses_removal = true;
   sample.url = "u";
@@ -49,7 +51,7 @@ TEST(the_endpoints_of_a_replica, have_the_golden_bytes_with_each_appended_part) 
   expect_golden_endpoints("with_disputes", sample);
 
   sample.full_slaves = {"s"};
-  EXPECT_EQ(decode_replica_endpoints(encode(sample)).value().full_slaves, sample.full_slaves);
+  EXPECT_EQ(decode_replica_report(encode(sample)).value().full_slaves, sample.full_slaves);
 }
 
 }  // namespace

@@ -15,7 +15,7 @@ namespace muster::registry {
 
 /// How clients, servers and other replicas reach one replica. Its encoded form travels as
 /// `replication::replica_info::endpoints`, which is opaque to the replication core.
-struct replica_endpoints {
+struct replica_report {
   /// The replica's name, and proxies with its published endpoints. `published.is_master` is not encoded: the receiver
   /// sets it from the list of serving replicas (`replication::replica_set`).
   locator::active_replica published;
@@ -53,8 +53,10 @@ struct replica_endpoints {
 
 /// Encodes the endpoints. The first byte is the version of the format. A later version may add fields at the end; older
 /// readers ignore them.
-[[nodiscard]] bytes encode(const replica_endpoints& endpoints);
+[[nodiscard]] bytes encode(const replica_report& endpoints);
 /// Decodes the output of `encode`. Fails with `corrupt` if the input is not valid in any version of the format.
-[[nodiscard]] result<replica_endpoints> decode_replica_endpoints(byte_view input);
+[[nodiscard]] result<replica_report> decode_replica_report(byte_view input);
+/// The client endpoints in an encoded report. Null if there are none, or if the report cannot be read.
+[[nodiscard]] catalog::encoded_proxy client_endpoints_in(byte_view report);
 
 }  // namespace muster::registry

@@ -1,9 +1,10 @@
-#include "muster/grid/registry/replica_endpoints.hpp"
+#include "muster/grid/registry/replica_report.hpp"
 
 #include <cstdint>
 #include <utility>
 
 #include "muster/base/codec.hpp"
+#include "muster/grid/node/protocol/peer_texts.hpp"
 
 namespace muster::registry {
 namespace {
@@ -25,7 +26,7 @@ void get_texts(byte_reader& in, std::map<std::string, std::string>& by_name) {
   }
 }
 
-void put_members(byte_writer& out, const replica_endpoints& endpoints) {
+void put_members(byte_writer& out, const replica_report& endpoints) {
   put_texts(out, endpoints.slaves);
   const auto& roster = endpoints.roster;
   out.size(static_cast<std::uint64_t>(roster.started_ms));
@@ -47,7 +48,7 @@ void put_members(byte_writer& out, const replica_endpoints& endpoints) {
   if (!endpoints.rollout_waits.empty()) put_texts(out, endpoints.rollout_waits);
 }
 
-void get_members(byte_reader& in, replica_endpoints& out) {
+void get_members(byte_reader& in, replica_report& out) {
   get_texts(in, out.slaves);
   out.roster.started_ms = static_cast<std::int64_t>(in.size());
   for (auto left = in.count(); left != 0 && !in.failed(); --left) {
@@ -64,7 +65,7 @@ void get_members(byte_reader& in, replica_endpoints& out) {
 
 }  // namespace
 
-bytes encode(const replica_endpoints& endpoints) {
+bytes encode(const replica_report& endpoints) {
   byte_writer out;
   out.u8(endpoints_version);
   out.string(endpoints.published.name);
@@ -75,9 +76,8 @@ bytes encode(const replica_endpoints& endpoints) {
   }
   out.u8(endpoints.published.has_user_account_mapper ? 1 : 0);
   if (const auto& condition = endpoints.condition; !condition.version.empty()) {
-    for (const auto* text : {&condition.version, &condition.disk_warning, &condition.certificate_warning}) {
-      out.string(*text);
-    }
+    for (const auto& text : {condition.version, to_text(condition.disk), to_text(condition.certificate)})
+      out.string(text);
     out.u64(endpoints.driven_rollouts.size());
     for (const auto key : endpoints.driven_rollouts) out.u64(key);
     out.u8(endpoints.pauses_removal ? 1 : 0);
@@ -93,9 +93,9 @@ bytes encode(const replica_endpoints& endpoints) {
   return std::move(out).take();
 }
 
-result<replica_endpoints> decode_replica_endpoints(byte_view input) {
+result<replica_report> decode_replica_report(byte_view input) {
   byte_reader in{input};
-  replica_endpoints endpoints;
+  replica_report endpoints;
   if (const auto version = in.u8(); version < endpoints_version) {
     return fail(errc::corrupt, "the encoded endpoints of a replica are corrupt: the format version is missing");
   }
@@ -111,7 +111,8 @@ result<replica_endpoints> decode_replica_endpoints(byte_view input) {
   endpoints.published.has_user_account_mapper = in.u8() != 0;
   if (in.failed()) return fail(errc::corrupt, "the encoded endpoints of a replica are truncated");
   auto& condition = endpoints.condition;  // if an older release omits these strings, they are read as empty
-  for (auto* text : {&condition.version, &condition.disk_warning, &condition.certificate_warning}) *text = in.string();
+  condition = {std::string{in.string()}, node_protocol::parse_disk_warning(in.string()),
+               node_protocol::parse_certificate_warning(in.string())};
   for (auto count = in.u64(); count != 0 && !in.failed(); --count) endpoints.driven_rollouts.push_back(in.u64());
   endpoints.pauses_removal = in.u8() != 0;
   endpoints.url = in.string();
@@ -121,6 +122,10 @@ result<replica_endpoints> decode_replica_endpoints(byte_view input) {
   endpoints.refuses_changes = in.u8() != 0;
   get_members(in, endpoints);
   return endpoints;
+}
+
+catalog::encoded_proxy client_endpoints_in(byte_view report) {
+  return decode_replica_report(report).value_or(replica_report{}).published.client;
 }
 
 }  // namespace muster::registry

@@ -1,0 +1,56 @@
+#include "muster/grid/node/protocol/peer_texts.hpp"
+
+#include <fmt/format.h>
+
+namespace muster::node_protocol {
+namespace {
+
+constexpr std::string_view failing_disk_lead = "a disk fails: ";
+constexpr std::string_view unusable_certificate_lead = "the certificate is unusable: ";
+constexpr std::string_view lapsed_certificate_lead = "new connections fail: ";
+constexpr std::string_view empty_replica_words = "no data yet";
+
+bool take_lead(std::string_view& text, std::string_view lead) {
+  if (!text.starts_with(lead)) return false;
+  text.remove_prefix(lead.size());
+  return true;
+}
+
+}  // namespace
+
+std::string to_text(const disk_warning& warning) {
+  return std::string{warning.fault == disk_fault::failing ? failing_disk_lead : ""} + warning.cause;
+}
+
+std::string to_text(const certificate_warning& warning) {
+  if (warning.fault == certificate_fault::lapsed) return std::string{lapsed_certificate_lead} + warning.cause;
+  return std::string{warning.fault == certificate_fault::unusable ? unusable_certificate_lead : ""} + warning.cause;
+}
+
+disk_warning parse_disk_warning(std::string_view text) {
+  if (text.empty()) return {};
+  const auto fault = take_lead(text, failing_disk_lead) ? disk_fault::failing : disk_fault::filling;
+  return {fault, std::string{text}};
+}
+
+certificate_warning parse_certificate_warning(std::string_view text) {
+  if (text.empty()) return {};
+  if (take_lead(text, lapsed_certificate_lead)) return {certificate_fault::lapsed, std::string{text}};
+  const bool is_unusable = take_lead(text, unusable_certificate_lead);
+  return {is_unusable ? certificate_fault::unusable : certificate_fault::expiring, std::string{text}};
+}
+
+std::string empty_replica_text(std::string_view replica) {
+  return fmt::format("replica '{}' has {}, and waits for the other replicas", replica, empty_replica_words);
+}
+
+bool says_replica_is_empty(std::string_view text) { return text.find(empty_replica_words) != text.npos; }
+
+bool says_route_is_unknown(std::string_view text) {
+  return text.starts_with("this replica has no such route") ||
+         (text.starts_with("/api/v1/") && text.find(" has no parameter ") != text.npos);
+}
+
+bool says_grid_exists(std::string_view text) { return text.starts_with("the grid is already bootstrapped"); }
+
+}  // namespace muster::node_protocol

@@ -1,0 +1,27 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "muster/grid/node/protocol/condition.hpp"
+
+/// The one place that recognizes a peer's messages by their words. Released programs send and match these texts instead
+/// of codes, so they are part of the wire format, and must never be reworded.
+namespace muster::node_protocol {
+
+/// These functions return a warning as the sentence that peers and operators get. It is empty if there is no fault.
+[[nodiscard]] std::string to_text(const disk_warning& warning);
+[[nodiscard]] std::string to_text(const certificate_warning& warning);
+[[nodiscard]] disk_warning parse_disk_warning(std::string_view text);
+[[nodiscard]] certificate_warning parse_certificate_warning(std::string_view text);
+
+/// The error with which an empty replica rejects a locate request. Ice's `UnknownException` carries only a text.
+[[nodiscard]] std::string empty_replica_text(std::string_view replica);
+[[nodiscard]] bool says_replica_is_empty(std::string_view text);
+
+/// Whether a replica has rejected a request because it does not know the route or a parameter.
+[[nodiscard]] bool says_route_is_unknown(std::string_view text);
+/// Recognizes the rejection of a second bootstrap by release 0.7.0, which has no code for it.
+[[nodiscard]] bool says_grid_exists(std::string_view text);
+
+}  // namespace muster::node_protocol
