@@ -73,6 +73,14 @@ void prefetch_hosts_of_replicas(const registry::published_state& state) {
   }
 }
 
+/// Sets one field of the replica's report, from any thread.
+template <typename Field, typename Value>
+void report(registry::service& replica, Field field, Value value) {
+  replica.strand().post([&replica, field, value = std::move(value)] {
+    replica.edit_report([&](registry::replica_report& own) { own.*field = value; });
+  });
+}
+
 front_end::password_verifier to_password_verifier(const std::shared_ptr<ice::permissions_verifier>& verifier) {
   if (!verifier) return {};
   const auto check = [verifier](const std::string& user, const std::string& password, const auto& done) {
@@ -219,7 +227,7 @@ result<void> replica_core::open(std::function<void()> on_ready, const own_node& 
 
   if (!settings_.replication.founds_alone || arbiter() == nullptr) replication.locators = peers_->configured_locators();
   auto service = registry::service::make({.instance_name = settings_.instance_name,
-                                          .own_endpoints = host_->endpoints(),
+                                          .own_report = host_->endpoints(),
                                           .dynamic_registration = settings_.dynamic_registration,
                                           .replication = std::move(replication),
                                           .sessions = {.sessions_max_per_kind = settings_.sessions.sessions_max},
@@ -451,7 +459,7 @@ result<void> replica_front_ends::renew_https_certificate(const net::tls_context&
 
 void replica_front_ends::start() {
   auto& service = core_.service();
-  if (http_) service.set_url(http_url(*setup_.settings.http, http_->port()));
+  if (http_) report(service, &registry::replica_report::url, http_url(*setup_.settings.http, http_->port()));
   if (!cluster_) return;
   core_.attach_gateway(cluster_->start_gateway(std::bind_front(&registry::publisher::set_cluster, &service.publisher()),
                                                std::bind_front(&registry::waker::wake, &service.waker())));

@@ -48,10 +48,12 @@ replica_process::replica_process(const surroundings& around, const std::string& 
   arbiter::port* const port = run.has_arbiter ? this : nullptr;
   const auto address = proxy_of(around_.machine);
   const auto wall_clock_ms = std::bind_front(&run_state::wall_clock_ms, &run);
+  registry::replica_report report;
+  report.published = {.client = address, .internal = address};
+  report.host = machine_names.at(around_.machine);
+  report.condition.version = "0.7.0";
   service_ = registry::service::make({.instance_name = settings_.instance_name,
-                                      .own_endpoints = {.published = {.client = address, .internal = address},
-                                                        .host = std::string{machine_names.at(around_.machine)},
-                                                        .condition = {.version = "0.7.0"}},
+                                      .own_report = report,
                                       .replication = std::move(replication),
                                       .sessions = {},
                                       .nodes = {.session_timeout = settings_.sessions.node_session_timeout},

@@ -122,7 +122,7 @@ class running_replica {
                                                  .on_end = [this](const std::string& reason) { log_end(reason); }}));
     registry::service_options options;
     options.instance_name = settings_.instance_name;
-    options.own_endpoints = host_->endpoints();
+    options.own_report = host_->endpoints();
     options.dynamic_registration = settings_.dynamic_registration;
     options.replication.name = settings_.replica_name;
     options.replication.role = settings_.is_master() ? replication::role::master : replication::role::slave;

@@ -133,9 +133,8 @@ struct published_state {
   [[nodiscard]] std::optional<std::string> user_of_running_rollout(const catalog::application& application) const {
     const auto* master = replicas->find(master_name);
     if (!application.rollout || master == nullptr) return std::nullopt;
-    for (std::size_t i = 0; i < master->driven_rollouts.size(); ++i) {
-      if (master->driven_rollouts[i] != application.row_key) continue;
-      return i < master->rollout_users.size() ? master->rollout_users[i] : std::string{};
+    for (const auto& one : master->rollouts) {
+      if (one.row_key == application.row_key) return one.user;
     }
     return std::nullopt;
   }

@@ -120,7 +120,7 @@ void publisher::republish_if_trouble_changed() {
   const auto state = current();
   const bool is_master = is_shown_as_master(replica);
   if (const auto* own = directory_.active()->find(name_); own != nullptr && own->published.is_master != is_master) {
-    return set_replicas(replica_set_);
+    return republish_replicas();
   }
   if (replica.is_outdated() != state->is_outdated || better_replica_of(replica) != state->better_replica ||
       replica.trouble() != state->trouble || replica.accepts_changes() != state->accepts_changes ||
@@ -233,7 +233,7 @@ void publisher::set_lost_address(std::string address) {
 
 void publisher::set_report(replica_report own) {
   directory_.set_own(std::move(own));
-  set_replicas(replica_set_);
+  republish_replicas();
 }
 
 void publisher::set_nodes(const deployment::grid_state& nodes) {

@@ -54,6 +54,8 @@ class publisher {
   void republish_if_trouble_changed();
   /// Publishes a new list of the active replicas.
   void set_replicas(std::shared_ptr<const replication::replica_set> replicas);
+  /// Rebuilds the list of the active replicas, in which this replica's role may have changed.
+  void republish_replicas() { set_replicas(replica_set_); }
   /// Publishes a new report of this replica. Only `service::edit_report` calls it.
   void set_report(replica_report own);
   /// Publishes a new state of the grid's nodes and their servers.

@@ -107,7 +107,7 @@ replica_directory::views replica_directory::active_views(const published_state& 
     const bool is_master = report.published.name == state.master_name;
     return replica_view{.name = report.published.name,
                         .condition = report.condition,
-                        .driven_rollouts = is_master ? report.driven_rollouts : std::vector<std::uint64_t>{},
+                        .driven_rollouts = is_master ? report.updated_rows() : std::vector<std::uint64_t>{},
                         .pauses_removal = report.pauses_removal};
   };
   views out{view_of(*own_)};

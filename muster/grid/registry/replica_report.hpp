@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <string>
 #include <vector>
@@ -13,48 +14,63 @@
 
 namespace muster::registry {
 
-/// How clients, servers and other replicas reach one replica. Its encoded form travels as
-/// `replication::replica_info::endpoints`, which is opaque to the replication core.
-struct replica_report {
-  /// The replica's name, and proxies with its published endpoints. `published.is_master` is not encoded: the receiver
-  /// sets it from the list of serving replicas (`replication::replica_set`).
-  locator::active_replica published;
-  std::string host;                             ///< the machine's name, for `IceGrid::RegistryInfo`
-  node_protocol::daemon_condition condition{};  ///< the version and warnings; release 0.1.0 does not send them
-  /// The database row keys of the applications whose rollouts this replica runs. Not sent by release 0.1.0.
-  std::vector<std::uint64_t> driven_rollouts{};
-  /// Whether this replica has paused the automatic removal of failing instances. Not sent by release 0.1.0.
-  bool pauses_removal{false};
-  std::string url{};  ///< the URL of the replica's HTTP server; not sent by release 0.1.0
-  /// The user who has begun or resumed each of `driven_rollouts`, in the same order. Release 0.2.0 sends none.
-  std::vector<std::string> rollout_users{};
-  bool refuses_changes{false};  ///< this master cannot acknowledge changes now; release 0.2.0 does not send it
-  // Maps each slave that a master remembers or rejects to the reason for the rejection, or to an empty string. Releases
-  // before 0.4.0 do not send `slaves`, `roster` and `disputes`.
-  std::map<std::string, std::string> slaves{};
-  agents::roster_summary roster{};
-  /// The replicas whose data or role conflicts with this replica's. Maps a replica's name to a message for the
-  /// operator.
-  std::map<std::string, std::string> disputes{};
-  trust::revocations revoked{};  ///< the revoked certificates; releases before 0.5.0 do not send them
-  /// The first file of diverged changes (changes that this replica dropped because its master lacked them) that an
-  /// operator has yet to apply or discard (`diverged_tail_files::find_undecided`). Releases before 0.6.0 do not send
-  /// it.
-  std::string undecided_tail{};
-  /// The slaves whose storage is full. Such a slave lists itself, and its master passes the names on to the other
-  /// replicas. Releases up to 0.7.0 do not send this field.
-  std::vector<std::string> full_slaves{};
-  /// The ids of all rollouts that the replica drives. They are not encoded, so a replica knows only its own.
-  std::vector<std::string> rollout_ids{};
-  /// What each waiting rollout is waiting for, as a text for the operator, by rollout id. Releases before 0.8.0 send
-  /// none.
-  std::map<std::string, std::string> rollout_waits{};
+/// A rollout that a master is running. The encoding does not say which id belongs to which row key. So in another
+/// replica's report, an entry has either `row_key` and `user`, or `id` and `wait`.
+struct driven_rollout {
+  std::string id{};
+  std::uint64_t row_key{0};  ///< the database row of the application that is being updated; 0 for a rolling restart
+  std::string user{};        ///< who has begun or resumed the rollout; release 0.2.0 does not send it
+  std::string wait{};        ///< what the rollout is waiting for, or empty; sent since 0.8.0
+
+  friend bool operator==(const driven_rollout&, const driven_rollout&) = default;
 };
 
-/// Encodes the endpoints. The first byte is the version of the format. A later version may add fields at the end; older
-/// readers ignore them.
-[[nodiscard]] bytes encode(const replica_report& endpoints);
-/// Decodes the output of `encode`. Fails with `corrupt` if the input is not valid in any version of the format.
+/// The part of a replica's report that grows. Its members are encoded in order, and a reader leaves the defaults of
+/// those that an older release has not sent. So **add a field as the last member**, and never extend a nested struct.
+struct report_tail {
+  bool refuses_changes{false};  ///< this master cannot acknowledge changes now
+
+  // Since 0.4.0:
+  /// Maps each slave that a master remembers or rejects to the reason for the rejection, or to an empty string.
+  std::map<std::string, std::string> slaves{};
+  agents::roster_summary roster{};
+  /// Maps each replica whose data or role conflicts with this replica's to a message for the operator.
+  std::map<std::string, std::string> disputes{};
+
+  trust::revocations revoked{};  ///< the revoked certificates; since 0.5.0
+  /// The first file of diverged changes that an operator has yet to apply or discard; since 0.6.0.
+  std::string undecided_tail{};
+
+  // Since 0.8.0:
+  /// The slaves whose storage is full. Such a slave lists itself, and its master passes the names on.
+  std::vector<std::string> full_slaves{};
+  std::vector<driven_rollout> rollouts{};  ///< only their waits are encoded here, and the rest in the report's head
+
+  friend bool operator==(const report_tail&, const report_tail&) = default;
+};
+
+/// What a replica tells the others about itself. Its encoded form travels as `replication::replica_info::endpoints`,
+/// which is opaque to the replication core. The members of this struct form the head, whose encoding is frozen.
+struct replica_report : report_tail {
+  /// The replica's name, and proxies with its published endpoints. `published.is_master` is not encoded: the receiver
+  /// sets it from the list of serving replicas (`replication::replica_set`).
+  locator::active_replica published{};
+  std::string host{};  ///< the machine's name, for `IceGrid::RegistryInfo`
+
+  // Release 0.1.0 sends nothing beyond this point.
+  node_protocol::daemon_condition condition{};
+  bool pauses_removal{false};  ///< this replica has paused the automatic removal of failing instances
+  std::string url{};           ///< the URL of the replica's HTTP server
+
+  /// The database rows of the applications that this replica is updating.
+  [[nodiscard]] std::vector<std::uint64_t> updated_rows() const;
+
+  friend bool operator==(const replica_report&, const replica_report&) = default;
+};
+
+[[nodiscard]] bytes encode(const replica_report& report);
+/// Decodes the report of any release, and ignores the fields of later ones. Fails with `corrupt` if the input ends
+/// before the replica's endpoints do.
 [[nodiscard]] result<replica_report> decode_replica_report(byte_view input);
 /// The client endpoints in an encoded report. Null if there are none, or if the report cannot be read.
 [[nodiscard]] catalog::encoded_proxy client_endpoints_in(byte_view report);

@@ -101,7 +101,7 @@ void role_keeper::promote_here(const std::string& name, bool force, const change
   if (const auto checked = ports_.publisher.check_all_run(catalog::release_with::online_promotion); !checked) {
     return answer(fail(checked.error()));
   }
-  if (ports_.publisher.current()->accepts_changes && !ports_.publisher.current()->own_report->driven_rollouts.empty() &&
+  if (ports_.publisher.current()->accepts_changes && !ports_.publisher.current()->own_report->updated_rows().empty() &&
       !ports_.publisher.check_all_run(catalog::release_with::rollout_log)) {
     return answer(fail(errc::conflict, "the master is running a rolling update; try again when that has finished"));
   }

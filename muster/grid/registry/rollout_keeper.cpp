@@ -299,19 +299,13 @@ bool rollout_keeper::remove(const rollout_driver& ended) {
 }
 
 void rollout_keeper::announce() {
-  std::vector<std::uint64_t> keys;
-  std::vector<std::string> users;
-  std::vector<std::string> ids;
-  std::map<std::string, std::string> waits;
-  for (const auto& driver : drivers_) {
-    if (const auto& reason = driver->core().wait_reason(); !reason.empty()) waits[driver->record().id] = reason;
-    ids.push_back(driver->record().id);
-    if (driver->record().is_restart()) continue;
-    keys.push_back(driver->row_key());
-    users.push_back(driver->record().user);
-  }
-  replica_.set_driven_rollouts(std::move(keys), std::move(users), std::move(ids), std::move(waits));
-  replica_.strand().post([] {});  // trigger a turn, which sends the list to the other replicas
+  replica_.edit_report([this](replica_report& report) {
+    report.rollouts.clear();
+    for (const auto& driver : drivers_) {
+      const auto& record = driver->record();
+      report.rollouts.push_back({record.id, driver->row_key(), record.user, driver->core().wait_reason()});
+    }
+  });
 }
 
 bool rollout_keeper::is_busy(const rollout_driver* asking, const std::string& application) const {

@@ -3,36 +3,12 @@
 #include <algorithm>
 #include <utility>
 
-#include "muster/grid/catalog/release.hpp"
 #include "muster/grid/registry/admit_change.hpp"
 #include "muster/grid/registry/allocations.hpp"
+#include "muster/grid/registry/replication_report.hpp"
 
 namespace muster::registry {
 namespace {
-
-/// Returns a replica's client endpoints, or its internal endpoints if it has no client endpoints yet.
-std::string format_endpoints(byte_view encoded) {
-  const auto endpoints = decode_replica_report(encoded);
-  if (!endpoints) return {};
-  const auto& published = endpoints->published;
-  return catalog::endpoints_text((published.client.is_null() ? published.internal : published.client).view());
-}
-
-bool cannot_rejoin(byte_view encoded) {
-  const auto endpoints = decode_replica_report(encoded);
-  return endpoints && !endpoints->condition.version.empty() &&
-         !catalog::is_at_least(endpoints->condition.version, catalog::release_with::rejoin);
-}
-
-bool is_short_of_room(byte_view encoded) {
-  const auto endpoints = decode_replica_report(encoded);
-  return endpoints && endpoints->condition.disk.fault != node_protocol::disk_fault::none;
-}
-
-replica_report with_name(replica_report endpoints, const std::string& name) {
-  endpoints.published.name = name;
-  return endpoints;
-}
 
 bool ends_process(replication::event_kind kind) {
   return kind == replication::event_kind::start_refused || kind == replication::event_kind::storage_failed;
@@ -57,9 +33,8 @@ service::service(const service_options& options, const ports& dependencies, std:
                metrics_, dependencies.arbiter},
               options.replica_trace,
               seed},
-      publisher_{
-          {options.instance_name, with_name(options.own_endpoints, name_), options.services, options.nodes.is_moving},
-          {dependencies.strand, driver_, dependencies.log, dependencies.wall_clock_ms}},
+      publisher_{{options.instance_name, options.own_report, options.services, options.nodes.is_moving},
+                 {dependencies.strand, driver_, dependencies.log, dependencies.wall_clock_ms}},
       nodes_{dependencies.strand,
              dependencies.log,
              dependencies.metrics,
@@ -96,14 +71,13 @@ service::service(const service_options& options, const ports& dependencies, std:
 service::~service() = default;
 
 result<std::unique_ptr<service>> service::make(service_options options, const ports& dependencies, std::uint64_t seed) {
+  options.own_report.published.name = options.replication.name;
   // Load the revocations now, so that the first message to the other replicas includes them.
   if (dependencies.trust.enforce) {
-    options.own_endpoints.revoked = trust::decode_revocations(dependencies.trust.revocations.content);
+    options.own_report.revoked = trust::decode_revocations(dependencies.trust.revocations.content);
   }
-  options.replication.endpoints = encode(options.own_endpoints);
-  options.replication.format_endpoints = format_endpoints;
-  options.replication.is_short_of_room = is_short_of_room;
-  options.replication.cannot_rejoin = cannot_rejoin;
+  options.replication.endpoints = encode(options.own_report);
+  add_report_readers(options.replication);
   options.replication.has_arbiter = dependencies.arbiter != nullptr;
   options.nodes.replica_name = options.replication.name;
   std::unique_ptr<service> instance{new service{options, dependencies, seed}};
@@ -164,7 +138,7 @@ void service::turn() {
   instances_.tick(now);
   driver_.perform_effects();
   publisher_.republish_if_trouble_changed();  // `trouble` is the text that tells the operator what is wrong
-  follow_role(now);
+  follow_role();
   const bool starts_serving = stage_ != stage::serving && driver_.is_serving();
   if (starts_serving) {
     publisher_.republish();
@@ -177,7 +151,7 @@ void service::turn() {
   allocations_->turn();
   follow_services();
   trust_.turn(now);
-  announce_members(now);
+  edit_report([&](replica_report& report) { describe_parts(report, now); });
   publisher_.update_problems();
   if (starts_serving) {
     stage_ = stage::serving;
@@ -192,7 +166,7 @@ void service::turn() {
                 agents_.next_deadline(), roles_.next_deadline(), trust_.next_deadline()}));
 }
 
-void service::follow_role(instant now) {
+void service::follow_role() {
   const auto& replica = driver_.replica();
   if (const auto database = replica.history().database; driver_.is_serving() && database != served_database_) {
     const auto former = std::exchange(served_database_, database);
@@ -203,14 +177,6 @@ void service::follow_role(instant now) {
     listener_.on_awaits_founding(awaits_founding_);
     publisher_.republish();
   }
-  const bool refuses_changes = replica.current_phase() == replication::phase::serving &&
-                               (!replica.can_acknowledge(now) || (*current()->own_report).condition.has_failing_disk());
-  if (refuses_changes != (*current()->own_report).refuses_changes) {
-    auto endpoints = (*current()->own_report);
-    endpoints.refuses_changes = refuses_changes;
-    announce(endpoints);
-    strand_.post([] {});  // trigger another turn, which sends the announcement
-  }
 }
 
 void service::follow_services() {
@@ -218,49 +184,16 @@ void service::follow_services() {
   if (!agents_.awaits_agents()) publisher_.confirm_services();
   agents_.serve();
   instances_.follow_state();
-  if (instances_.monitor().pauses_removal() != (*current()->own_report).pauses_removal) {
-    auto endpoints = (*current()->own_report);
-    endpoints.pauses_removal = !endpoints.pauses_removal;
-    announce(endpoints);
-    strand_.post([] {});  // trigger another turn, which sends the announcement
-  }
   const auto state = current();
   const auto index = state->knows_services ? state->services.index : 0;
   if (std::exchange(announced_index_, index) != index) on_services_changed_();
 }
 
-void service::announce_members(instant now) {
-  const auto& replica = driver_.replica();
-  std::map<std::string, std::string> slaves;
-  std::vector<std::string> full_slaves;
-  const auto state = current();
-  if (state->role == replication::role::slave && replica.has_storage_trouble()) full_slaves.push_back(name_);
-  if (replica.accepts_changes()) {
-    slaves = replica.recent_refusals(now);
-    for (const auto& known : replica.known_replicas()) {
-      if (known.name != name_) slaves.try_emplace(known.name);
-      if (state->replicas->find(known.name) != nullptr) continue;
-      const auto told = decode_replica_report(known.endpoints);
-      if (told && std::ranges::count(told->full_slaves, known.name) != 0) full_slaves.push_back(known.name);
-    }
-  }
-  const auto& roster = agents_.roster().summary();
-  auto disputes = replica.open_disputes(now);
-  const auto& announced = (*current()->own_report);
-  if (slaves == announced.slaves && roster == announced.roster && disputes == announced.disputes &&
-      trust_.revoked() == announced.revoked && driver_.undecided_tail() == announced.undecided_tail &&
-      full_slaves == announced.full_slaves) {
-    return;
-  }
-  auto endpoints = announced;
-  endpoints.disputes = std::move(disputes);
-  endpoints.slaves = std::move(slaves);
-  endpoints.full_slaves = std::move(full_slaves);
-  endpoints.roster = roster;
-  endpoints.revoked = trust_.revoked();
-  endpoints.undecided_tail = driver_.undecided_tail();
-  announce(endpoints);
-  strand_.post([] {});  // trigger another turn, which sends the announcement
+void service::describe_parts(replica_report& report, instant now) {
+  describe_replication(report, driver_, publisher_.directory(), now);
+  report.pauses_removal = instances_.monitor().pauses_removal();
+  report.roster = agents_.roster().summary();
+  report.revoked = trust_.revoked();
 }
 
 void service::serve_observers() {
@@ -283,7 +216,7 @@ void service::handle_event(const replication::event& core_event) {
   if (ends_process(core_event.kind)) listener_.on_exit_required(core_event.message);
   if (core_event.kind == replication::event_kind::took_over) audit_.add({{}, "take_over", name_, core_event.message});
   // Republish the endpoints, because the identities of the registry's own objects depend on the role.
-  if (core_event.kind == replication::event_kind::became_slave) publisher_.set_report((*current()->own_report));
+  if (core_event.kind == replication::event_kind::became_slave) publisher_.republish_replicas();
   publisher_.republish();
 }
 
@@ -315,49 +248,25 @@ void service::describe(std::function<void(replication::status)> done) {
   strand_.post([this, done = std::move(done)] { done(driver_.replica().status()); });
 }
 
-void service::set_endpoints(replica_report endpoints) {
-  strand_.post([this, endpoints = std::move(endpoints)]() mutable {
-    auto own = (*current()->own_report);
-    own.published = std::move(endpoints.published);
-    own.host = std::move(endpoints.host);
-    announce(own);
-  });
-}
-
-void service::set_url(std::string url) {
-  strand_.post([this, url = std::move(url)] {
-    auto endpoints = (*current()->own_report);
-    endpoints.url = url;
-    announce(endpoints);
-  });
+void service::edit_report(const std::function<void(replica_report&)>& edit) {
+  const auto before = current()->own_report;
+  auto report = *before;
+  edit(report);
+  if (report == *before) return;
+  auto encoded = encode(report);
+  publisher_.set_report(std::move(report));
+  driver_.replica().handle_endpoints(std::move(encoded), strand_.now());
+  strand_.post([] {});  // causes a turn, which sends the report
 }
 
 void service::set_condition(node_protocol::daemon_condition condition) {
   strand_.post([this, condition = std::move(condition)] {
-    auto endpoints = (*current()->own_report);
-    const auto before = std::exchange(endpoints.condition, condition);
-    if (before != condition) announce(endpoints);
-    // If the disk has begun to fail, switch over now. Otherwise the master would keep its role until a write fails,
-    // which might never happen, because load balancers stop sending it writes.
-    if (condition.has_failing_disk() && !before.has_failing_disk()) {
-      roles_.hand_over(/*attempts=*/1, [](const auto&) {});
-    }
+    const bool begins_to_fail = condition.has_failing_disk() && !current()->own_report->condition.has_failing_disk();
+    edit_report([&](replica_report& report) { report.condition = condition; });
+    // Switch over now. Otherwise the master would keep its role until a write fails, which might never happen, because
+    // load balancers stop sending it writes.
+    if (begins_to_fail) roles_.hand_over(/*attempts=*/1, [](const auto&) {});
   });
-}
-
-void service::set_driven_rollouts(std::vector<std::uint64_t> row_keys, std::vector<std::string> users,
-                                  std::vector<std::string> ids, std::map<std::string, std::string> waits) {
-  auto endpoints = (*current()->own_report);
-  endpoints.driven_rollouts = std::move(row_keys);
-  endpoints.rollout_users = std::move(users);
-  endpoints.rollout_ids = std::move(ids);
-  endpoints.rollout_waits = std::move(waits);
-  announce(endpoints);
-}
-
-void service::announce(const replica_report& endpoints) {
-  publisher_.set_report(endpoints);
-  driver_.replica().handle_endpoints(encode(endpoints), strand_.now());
 }
 
 void service::with_replica(std::function<void(const replication::replica&)> use) {

@@ -31,9 +31,9 @@ class allocations;
 
 struct service_options {
   std::string instance_name;
-  replica_report own_endpoints;  ///< this replica's endpoints at the start; `set_endpoints` replaces them
+  replica_report own_report;  ///< this replica's report at the start; `service::make` sets its name
   bool dynamic_registration{false};
-  replication::options replication;  ///< `service::make` sets its `endpoints` from `own_endpoints`
+  replication::options replication;  ///< `service::make` sets its `endpoints` from `own_report`
   session::session_options sessions;
   deployment::options nodes{};             ///< `service::make` sets its `replica_name` to `replication.name`
   int replica_trace{0};                    ///< selects which messages between replicas are logged (see `trace_of`)
@@ -139,17 +139,11 @@ class service {
   /// Passes a copy of the replication core's status to `done`, for administrators.
   void describe(std::function<void(replication::status)> done);
 
-  /// Replaces this replica's own endpoints and announces them to the other replicas. The process calls this, for
-  /// example, after it has opened the client endpoints.
-  void set_endpoints(replica_report endpoints);
-  /// Sets this replica's version and its disk and certificate warnings, and announces them to the other replicas.
-  /// `set_endpoints` leaves them unchanged.
+  /// The only way to change this replica's report. If `edit` changes it, the report is published and sent to the other
+  /// replicas. Call it on the strand.
+  void edit_report(const std::function<void(replica_report&)>& edit);
+  /// Reports this replica's version, and its disk and certificate warnings.
   void set_condition(node_protocol::daemon_condition condition);
-  /// Sets and announces the URL of this replica's HTTP server.
-  void set_url(std::string url);
-  /// Announces the rollouts that this master drives, and the user who has begun each. Call it on the strand.
-  void set_driven_rollouts(std::vector<std::uint64_t> row_keys, std::vector<std::string> users,
-                           std::vector<std::string> ids, std::map<std::string, std::string> waits);
   /// Runs `use` on the strand, so that the transport can learn which peer is the master or an active slave.
   void with_replica(std::function<void(const replication::replica&)> use);
 
@@ -167,12 +161,10 @@ class service {
 
   void propose_here(catalog::change change, change_done done);
   void follow_services();
-  /// Announces this replica's slaves, missing agents, data conflicts, revocations and saved diverged changes to the
-  /// other replicas.
-  void announce_members(instant now);
-  void follow_role(instant now);
+  /// Sets the fields of the report that follow from the state of this service's parts.
+  void describe_parts(replica_report& report, instant now);
+  void follow_role();
   void publish_batch();
-  void announce(const replica_report& endpoints);
   void handle_event(const replication::event& core_event);
 
   std::string name_;

@@ -10,14 +10,14 @@ namespace {
 bool awaits_slaves(const registry::published_state& state, const catalog::rollout_record& record) {
   if (record.stage != catalog::rollout_stage::running || !state.may_have_been_replaced()) return false;
   const auto* master = state.replicas->find(state.master_name);
-  return master == nullptr || std::ranges::count(master->rollout_ids, record.id) == 0;
+  return master == nullptr || std::ranges::count(master->rollouts, record.id, &registry::driven_rollout::id) == 0;
 }
 
 json::value reason_to_wait(const call& asked, const catalog::rollout_record* record) {
   if (record == nullptr) return nullptr;
   const auto* master = asked.state->replicas->find(asked.state->master_name);
-  if (master != nullptr && master->rollout_waits.contains(record->id)) {
-    return text(master->rollout_waits.at(record->id));
+  for (const auto& one : master != nullptr ? master->rollouts : std::vector<registry::driven_rollout>{}) {
+    if (one.id == record->id && !one.wait.empty()) return text(one.wait);
   }
   if (!awaits_slaves(*asked.state, *record)) return nullptr;
   return "this master has restarted and may have been replaced, so the rollout waits for a slave to confirm the "

@@ -109,6 +109,12 @@ registry::replica_report registry_host::endpoints() const {
   return out;
 }
 
+void registry_host::report_endpoints() {
+  service_->strand().post([&replica = *service_, published = endpoints().published] {
+    replica.edit_report([&](registry::replica_report& report) { report.published = published; });
+  });
+}
+
 void registry_host::start() { internal_->activate(); }
 
 void registry_host::publish_current_addresses() {
@@ -123,7 +129,7 @@ void registry_host::publish_current_addresses() {
       adapter->refreshPublishedEndpoints();
       (void)publish_host(*adapter, options_.host_name);  // cannot fail without a `PublishedHost`
     }
-    service_->set_endpoints(endpoints());
+    report_endpoints();
   } catch (const Ice::Exception&) {
     exit_unless_closed();
   }
@@ -169,7 +175,7 @@ void registry_host::open_for_founding() {
     const Ice::Identity replica{"MusterReplica", settings.instance_name};
     founding_->add(std::make_shared<founding_servant>(settings.replica_name, replica, internal_),
                    {"Locator", settings.instance_name});
-    service_->set_endpoints(endpoints());  // a bootstrap needs to know at which addresses each server is listed
+    report_endpoints();  // a bootstrap needs to know at which addresses each server is listed
     founding_->activate();
   } catch (const Ice::Exception&) {
     exit_unless_closed();
@@ -204,8 +210,8 @@ void registry_host::open() {
   }
   // Even the first client must find this replica's well-known objects. So the adapters take requests only after
   // the service has published the new endpoints. `describe` serves only as a barrier: the service handles calls in
-  // order, so the callback runs after `set_endpoints` has taken effect.
-  service_->set_endpoints(endpoints());
+  // order, so the callback runs after `report_endpoints` has taken effect.
+  report_endpoints();
   service_->roles().handle_listening();
   service_->describe([this](const replication::status&) { background_.post([this] { activate_adapters(); }); });
 }

@@ -91,7 +91,7 @@ class registry_host final : public registry::listener {
 
   /// The servants for other replicas and for nodes are added to this adapter before `start`.
   [[nodiscard]] const Ice::ObjectAdapterPtr& internal_adapter() const noexcept { return internal_; }
-  /// Where this replica can be reached now, for `service_options::own_endpoints`. Until the other adapters are made,
+  /// Where this replica can be reached now, for `service_options::own_report`. Until the other adapters are made,
   /// only the internal endpoints are set.
   [[nodiscard]] registry::replica_report endpoints() const;
 
@@ -120,6 +120,7 @@ class registry_host final : public registry::listener {
                 callbacks handlers);
 
   [[nodiscard]] result<void> make_internal_adapter();
+  void report_endpoints();
   void open_for_founding();
   Ice::ObjectAdapterPtr replace_founding(Ice::ObjectAdapterPtr adapter);
   void open();
