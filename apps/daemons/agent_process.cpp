@@ -50,8 +50,12 @@ agent_process::agent_process(const config::node_settings& settings, registry_pro
                  resolver_.wake();
                },
                node.process_tools(), std::bind_front(&node_driver::database, &node)}},
-      front_end_{driver_, name_, settings_, front_end_of(collocated),
-                 std::bind_front(&agent_process::metrics_page, this)},
+      front_end_{driver_,
+                 name_,
+                 settings_,
+                 front_end_of(collocated),
+                 std::bind_front(&agent_process::metrics_page, this),
+                 std::bind_front(&node_driver::own_problems, &node)},
       resolver_{settings_.services, agent_runtime::dns_backend_of(driver_)} {}
 
 agent_process::~agent_process() {

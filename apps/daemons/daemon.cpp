@@ -28,7 +28,7 @@ constexpr std::string_view trial_passed = "the configuration is valid for ";
 /// Checks the installed binary before a reload. Fails if that binary would not start, or could not read the stored
 /// data.
 result<void> examine_successor(const daemon_description& description, const os::own_program& program,
-                               const lifetime& running) {
+                               lifetime& running) {
   using question = os::own_program::question;
   if (!description.check_configuration) {
     return fail(errc::unsupported, "only a node can be reloaded; restart this registry instead");
@@ -42,7 +42,7 @@ result<void> examine_successor(const daemon_description& description, const os::
     return fail(errc::incompatible, "the installed program is {}, which cannot read the state files of this release",
                 *version);
   }
-  auto verdict = program.ask(question::configuration, running.has_unusable_certificate());
+  auto verdict = program.ask(question::configuration, running.certificate());
   if (!verdict) return fail(verdict.error());
   if (verdict->starts_with(trial_passed)) {
     const auto next_name = verdict->substr(trial_passed.size());
@@ -179,6 +179,16 @@ void lifetime::hang_up() {
   const std::lock_guard lock{mutex_};
   has_missed_hangup_ = !on_hangup_;
   if (on_hangup_) on_hangup_();
+}
+
+void lifetime::on_certificate_question(std::function<os::own_program::running_certificate()> describe) {
+  const std::lock_guard lock{mutex_};
+  describe_certificate_ = std::move(describe);
+}
+
+os::own_program::running_certificate lifetime::certificate() {
+  const std::lock_guard lock{mutex_};
+  return describe_certificate_ ? describe_certificate_() : os::own_program::running_certificate{};
 }
 
 void lifetime::on_reload_refused(std::function<void(std::string)> handler) {

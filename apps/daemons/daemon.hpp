@@ -16,6 +16,7 @@
 #include "apps/daemons/registry_command_line.hpp"
 #include "muster/base/event.hpp"
 #include "muster/base/result.hpp"
+#include "muster/grid/daemon/own_program.hpp"
 #include "muster/grid/daemon/passed_sockets.hpp"
 
 namespace muster::apps {
@@ -38,10 +39,9 @@ class lifetime {
   /// `handler` gets the reason for each rejected reload, and must not block.
   void on_reload_refused(std::function<void(std::string)> handler);
   void refuse_reload(const std::string& reason);
-  /// Records whether the current certificate is unusable. If it is, a reload is allowed even with an unusable new
-  /// certificate.
-  void set_has_unusable_certificate(bool has_one) noexcept { has_unusable_certificate_ = has_one; }
-  [[nodiscard]] bool has_unusable_certificate() const noexcept { return has_unusable_certificate_; }
+  /// `describe` is called before each reload, and must not block.
+  void on_certificate_question(std::function<os::own_program::running_certificate()> describe);
+  [[nodiscard]] os::own_program::running_certificate certificate();
   /// Whether SIGINT has arrived after an earlier signal to stop.
   void set_is_interrupted_again() noexcept { is_interrupted_again_ = true; }
   [[nodiscard]] bool is_interrupted_again() const noexcept { return is_interrupted_again_; }
@@ -60,7 +60,7 @@ class lifetime {
   std::function<void()> on_hangup_;
   std::function<void(std::string)> on_reload_refused_;
   bool has_missed_hangup_{false};
-  std::atomic<bool> has_unusable_certificate_{false};
+  std::function<os::own_program::running_certificate()> describe_certificate_;
   std::atomic<bool> is_interrupted_again_{false};
 };
 

@@ -9,10 +9,12 @@
 #include "muster/config/endpoint_text.hpp"
 #include "muster/grid/ice/trust/peer.hpp"
 #include "muster/grid/node/processes/machine.hpp"
+#include "muster/grid/node/protocol/peer_texts.hpp"
 #include "muster/grid/registry/probes/check_warnings.hpp"
 #include "muster/ice/base/certificate_name.hpp"
 #include "muster/ice/base/proxies.hpp"
 #include "muster/os/entropy.hpp"
+#include "muster/os/host_addresses.hpp"
 #include "muster/os/name_resolver.hpp"
 
 namespace muster::apps {
@@ -168,9 +170,13 @@ void node_driver::start(const Ice::CommunicatorPtr& communicator,
   add_known_locators(communicator);
   lifetime_.on_reload_refused(input_callback(&node::handle_reload_refused));
   calls_.emplace(communicator, std::move(users));
-  condition_.emplace(probes::condition_watch::subjects{{host_->data_directory(), host_->output_directory()},
-                                                       std::move(certificate_warning)},
-                     input_callback(&node::handle_condition));
+  condition_.emplace(
+      probes::condition_watch::subjects{{host_->data_directory(), host_->output_directory()},
+                                        std::move(certificate_warning)},
+      [this, pass_on = input_callback(&node::handle_condition)](const node_protocol::daemon_condition& found) {
+        last_condition_ = std::make_shared<const node_protocol::daemon_condition>(found);
+        pass_on(found);
+      });
   strand_.post([this, options = core_options(communicator)] {
     core_.emplace(options, host_->found_servers(), random_, strand_.now());
     for (auto& input : std::exchange(early_inputs_, {})) input();
@@ -264,6 +270,16 @@ std::vector<std::shared_ptr<Ice::LocatorPrx>> node_driver::replica_locators(std:
   return out;
 }
 
+std::vector<std::string> node_driver::own_problems() {
+  const auto condition = last_condition_.load();
+  if (!condition) return {};
+  std::vector<std::string> out{to_text(condition->certificate), to_text(condition->disk)};
+  std::erase(out, "");
+  for (const auto grid = view(); const auto& failure : grid->failures) out.push_back(failure);
+  for (const auto& [endpoint, failure] : search_->failures()) out.push_back(fmt::format("{}: {}", endpoint, failure));
+  return out;
+}
+
 first_contact node_driver::contact() {
   first_contact out;
   for (const auto grid = view(); const auto& replica : grid->replicas) out.replicas.insert(replica.address.name);
@@ -307,7 +323,11 @@ void node_driver::perform(const grid_node::check_port& call, const call_answer& 
   checks_.run(call.check, [this, call, finish](const result<void>& outcome) {
     if (!outcome || !call.wants_warning) return finish(outcome.map([] { return std::string{}; }));
     auto address = call.listed_address.value_or("");
-    if (call.listed_address && address.empty() && settings_.agent) address = settings_.agent->address;
+    if (call.listed_address && address.empty() && settings_.agent) {
+      address = settings_.agent->address;
+      // Calls to an address behind NAT arrive at the local address that routes to it.
+      if (!os::may_be_own_address(address)) address = os::source_address_toward(address);
+    }
     const probes::listing listed{address, call.must_listen_there, call.listed_ports.number, call.listed_ports.named};
     probes::find_check_warning(checks_, call.check, listed, finish);
   });

@@ -57,6 +57,9 @@ class node_driver {
   [[nodiscard]] const trust::revocations& stored_revocations() const { return found_.revoked; }
   /// Returns the node's current view of its grid, which is never null. Any thread may call it.
   [[nodiscard]] std::shared_ptr<const grid_node::grid_view> view() const { return view_.load(); }
+  /// The faults of this machine's disk and certificate, and why its connections to the replicas fail. Any thread may
+  /// call it.
+  [[nodiscard]] std::vector<std::string> own_problems();
   /// Returns the state of the connections to the replicas. Call it on the thread that calls `start`.
   [[nodiscard]] first_contact contact();
   [[nodiscard]] uuid database() const { return view()->database; }
@@ -142,6 +145,8 @@ class node_driver {
   os::strand strand_{{.name = "node"}};
   std::unique_ptr<os::server_host> host_;
   probes::check_runner checks_;
+  /// Set once `search_` exists, so that other threads may use it.
+  std::atomic<std::shared_ptr<const node_protocol::daemon_condition>> last_condition_;
   std::optional<probes::condition_watch> condition_;
 };
 

@@ -92,6 +92,7 @@ node_process::node_process(config::node_settings settings, config::property_map 
 node_process::~node_process() {
   lifetime_.on_hangup(nullptr);
   lifetime_.on_reload_refused(nullptr);
+  lifetime_.on_certificate_question(nullptr);
   if (registry_) registry_->leave_rollouts();
   if (agent_) agent_->driver().announce_shutdown();
   driver_.stop();
@@ -104,6 +105,7 @@ node_process::~node_process() {
 }
 
 os::passed_sockets node_process::hand_over() {
+  lifetime_.on_certificate_question(nullptr);
   if (registry_) registry_->leave_rollouts();
   auto sockets = agent_ ? agent_->hand_over() : os::passed_sockets{};
   if (locator_) locator_->stop(sockets);
@@ -129,6 +131,16 @@ result<void> node_process::check() {
       os::own_program::has_parent_unusable_certificate().value_or(!ice::requires_roles(*communicator_));
   if (const auto status = certificate_.status(); !status.is_usable() && !may_be_unusable) {
     return fail(error{errc::invalid_argument, status.message});
+  }
+  auto* const context = ice::tls_context_of(communicator_);
+  if (const auto chain = os::own_program::chain_of_parent();
+      !chain.empty() && context != nullptr && !net::trusts_chain(*context, chain)) {
+    return fail(
+        errc::invalid_argument,
+        "IceSSL.CAs={} lacks the CA of the certificate that this daemon is using, so the machine would drop out "
+        "of its grid; use a certificate from the grid's CA, or see "
+        "docs/guide/agents.md#replace-the-certificate-authority",
+        config::value_of(properties_, "IceSSL.CAs"));
   }
   if (auto usable = check_ports(settings_, properties_); !usable) return usable;
   if (auto readable = check_stored_data(settings_); !readable) {
@@ -252,14 +264,23 @@ result<void> node_process::read_accounts() {
   return {};
 }
 
-node_protocol::certificate_warning node_process::check_certificate() {
-  const auto status = certificate_.status();
-  lifetime_.set_has_unusable_certificate(!status.is_usable());
-  return to_warning(status);
+os::own_program::running_certificate node_process::describe_certificate() const {
+  // A reload loses nothing if the certificate is unusable already, or if no other machine is connected.
+  if (!certificate_.status().is_usable()) return {/*is_unusable=*/true, /*trusted_chain=*/{}};
+  const auto is_other = [this](const auto& replica) {
+    return !registry_ || replica.address.name != settings_.registry->replica_name;
+  };
+  const bool has_peers =
+      std::ranges::any_of(driver_.view()->replicas, is_other) || (registry_ && registry_->has_peers(settings_.name));
+  auto* const context = ice::tls_context_of(communicator_);
+  auto chain = has_peers && context != nullptr ? net::chain_of(*context) : "";
+  // Without roles, a grid may use separate CAs for its own certificates and for those of its peers.
+  if (!chain.empty() && !net::trusts_chain(*context, chain)) chain.clear();
+  return {/*is_unusable=*/false, std::move(chain)};
 }
 
 void node_process::start() {
-  check_certificate();  // check now, because the driver's periodic check may start much later
+  lifetime_.on_certificate_question([this] { return describe_certificate(); });
   if (registry_) {
     registry_->start();
     // In an agent, or if the collocated replica has lost its database, start the node first if that replica is slow to
@@ -292,7 +313,8 @@ void node_process::start() {
 
 void node_process::start_driver(const std::shared_ptr<Ice::LocatorPrx>& collocated_locator) {
   if (registry_) add_shortcuts_to_own_replica(communicator_, properties_);
-  driver_.start(communicator_, collocated_locator, std::move(users_), [this] { return check_certificate(); });
+  driver_.start(communicator_, collocated_locator, std::move(users_),
+                [this] { return to_warning(certificate_.status()); });
   if (locator_) start_local_locator();
   const auto locator = communicator_->getDefaultLocator();
   const auto endpoints = locator->ice_getEndpoints();

@@ -59,7 +59,7 @@ class node_process final : public daemon_process {
   /// the daemon is ready.
   void await_first_token();
   /// Returns the warning about the certificate, if any. Any thread may call it.
-  node_protocol::certificate_warning check_certificate();
+  [[nodiscard]] os::own_program::running_certificate describe_certificate() const;
   void greet();
   void print_ready_lines();
   void notify_ready();

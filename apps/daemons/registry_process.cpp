@@ -527,6 +527,9 @@ void registry_process::start() {
                                                          prefetch_hosts_of_replicas(*core_->service().current());
                                                        }},
                      std::bind_front(&registry::service::set_condition, &service));
+  reachability_.emplace(
+      setup_.communicator, setup_.settings, std::bind_front(&registry::service::current, &service),
+      [&service](auto found) { report(service, &registry::replica_report::unreachable, std::move(found)); });
   waits_.emplace([this] { return health().waiting; }, setup_.log);
   address_.emplace(
       core_->host().endpoints().published.internal,
@@ -592,6 +595,12 @@ std::string registry_process::locator() const {
   const auto proxy =
       core_->host().endpoints().published.client.with_identity({"Locator", setup_.settings.instance_name});
   return ice::to_proxy(setup_.communicator, proxy.content()).value()->ice_toString();
+}
+
+bool registry_process::has_peers(std::string_view own_node) const {
+  const auto state = core_->service().current();
+  const auto& nodes = state->nodes.nodes;
+  return state->replicas->replicas.size() > 1 || nodes.size() > (nodes.find(own_node) != nullptr ? 1U : 0U);
 }
 
 bool registry_process::awaits_first_token() const {

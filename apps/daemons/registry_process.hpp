@@ -26,6 +26,7 @@
 #include "muster/grid/ice/move/import_keeper.hpp"
 #include "muster/grid/ice/nodes/node_listener.hpp"
 #include "muster/grid/ice/plugins/plugin_facade.hpp"
+#include "muster/grid/ice/replicas/reachability_watch.hpp"
 #include "muster/grid/ice/replicas/replica_transport.hpp"
 #include "muster/grid/registry/probes/address_watch.hpp"
 #include "muster/grid/registry/probes/condition_watch.hpp"
@@ -212,6 +213,8 @@ class registry_process final : public daemon_process {
   }
   /// Whether this replica is about to store the first admin token of its grid.
   [[nodiscard]] bool awaits_first_token() const;
+  /// Whether another replica, or a node other than `own_node`, is connected.
+  [[nodiscard]] bool has_peers(std::string_view own_node) const;
 
   /// Whether the replica has set a corrupt database aside and has no new one yet. Any thread may call it after `open`.
   [[nodiscard]] bool has_lost_database() const { return core_->service().current()->past.is_lost; }
@@ -240,6 +243,7 @@ class registry_process final : public daemon_process {
   std::optional<probes::stall_thread> stall_;
   std::optional<probes::condition_watch> condition_;
   std::optional<probes::address_watch> address_;
+  std::optional<ice::reachability_watch> reachability_;
   std::optional<wait_log> waits_;
   std::optional<replica_front_ends> front_ends_;
   std::unique_ptr<ice::import_keeper> import_;

@@ -436,6 +436,13 @@ paths:
         - $ref: "#/components/parameters/strategy"
       requestBody: {required: true, content: {text/plain: {schema: {type: string, contentEncoding: base64}}}}
       responses: {"200": {$ref: "#/components/responses/Applied"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/changes/check:
+    post:
+      operationId: checkChange
+      summary: For `muster app`, tell which registered instances such a sync of an application would hide
+      x-right: admin
+      requestBody: {required: true, content: {text/plain: {schema: {type: string, contentEncoding: base64}}}}
+      responses: {"200": {$ref: "#/components/responses/Internal"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/changes/batch:
     post:
       operationId: applyChanges
@@ -873,6 +880,7 @@ components:
         since: {type: string, format: date-time}
         message: {type: string}
         age_s: {type: integer}
+        replicas: {type: array, items: {type: string}, description: The replicas that have found the problem}
     Picture:
       type: object
       properties:
@@ -955,6 +963,7 @@ components:
         started_at: {type: [string, "null"], format: date-time}
         restarts: {type: [integer, "null"]}
         crashes: {type: [integer, "null"], description: Unplanned exits since its node last started or reloaded.}
+        failing: {type: [boolean, "null"], description: Whether the server has a problem.}
         memory_bytes: {type: [integer, "null"]}
         cpu_s: {type: [number, "null"]}
         last_failure: {oneOf: [{$ref: "#/components/schemas/Failure"}, {type: "null"}]}
@@ -998,6 +1007,7 @@ components:
         updated: {type: string, format: date-time}
         updated_by: {type: string}
         servers: {type: integer}
+        failing_servers: {type: integer}
         rollout: {oneOf: [{$ref: "#/components/schemas/Rollout"}, {type: "null"}]}
         problems: {type: array, items: {$ref: "#/components/schemas/Problem"}}
         descriptor: {type: object}
@@ -1060,6 +1070,7 @@ components:
       properties:
         name: {type: string}
         warnings: {type: array, items: {type: string}}
+        hides: {type: [string, "null"], description: The warning that the deployment hides registered instances}
         outcome: {type: string}
         servers: {$ref: "#/components/schemas/ServerChanges"}
         changes: {type: array, items: {$ref: "#/components/schemas/ValueChange"}}
@@ -1181,7 +1192,7 @@ components:
       required: [name, state, passing, warning, critical, idle, starting, sources, tags, index]
       properties:
         name: {type: string}
-        state: {enum: [passing, degraded, failing, idle, unknown]}
+        state: {enum: [passing, degraded, failing, starting, idle, unknown]}
         stale:
           type: boolean
           description: Only from an agent that reaches no replica. If it does not know the instances, the state is unknown.
@@ -1194,6 +1205,18 @@ components:
         tags: {type: array, items: {type: string}}
         index: {type: integer}
         instances: {type: array, items: {$ref: "#/components/schemas/Instance"}}
+        hidden:
+          type: array
+          description: The self-registered instances that are left out, because a deployed one has their name or id.
+          items:
+            type: object
+            properties:
+              id: {type: string}
+              address: {type: [string, "null"]}
+              port: {type: integer}
+              health: {type: string}
+              node: {type: [string, "null"]}
+              reason: {type: string}
     Instance:
       type: object
       required: [id, source, address, port, health, idle, starting, reason, since, node, server, tags, meta, checks,

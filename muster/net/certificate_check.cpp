@@ -11,6 +11,7 @@
 
 #include <fmt/chrono.h>
 #include <openssl/err.h>
+#include <openssl/pem.h>
 #include <openssl/ssl.h>
 
 #include "muster/base/invariant.hpp"
@@ -193,6 +194,38 @@ certificate_status check_certificate(ssl_ctx_st& context, const config::property
   const auto is_expiring = [&](std::size_t depth) { return chain.entries[depth].is_expiring_at(now_s); };
   if (const auto depth = earliest_in(chain, is_expiring)) return report(expiring, explain_dates(chain, *depth, now_s));
   return {.expires_s = expires_s};
+}
+
+std::string chain_of(ssl_ctx_st& context) {
+  const std::unique_ptr<BIO, decltype(&BIO_free)> out{BIO_new(BIO_s_mem()), &BIO_free};
+  X509* const own = SSL_CTX_get0_certificate(&context);
+  if (!out || own == nullptr) return {};
+  STACK_OF(X509)* sent = nullptr;
+  SSL_CTX_get_extra_chain_certs(&context, static_cast<void*>(&sent));
+  PEM_write_bio_X509(out.get(), own);
+  for (int i = 0; i < sk_X509_num(sent); ++i) PEM_write_bio_X509(out.get(), sk_X509_value(sent, i));
+  std::string text(BIO_ctrl_pending(out.get()), '\0');
+  BIO_read(out.get(), text.data(), static_cast<int>(text.size()));
+  return text;
+}
+
+bool trusts_chain(ssl_ctx_st& context, std::string_view pem) {
+  const std::unique_ptr<BIO, decltype(&BIO_free)> in{BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())),
+                                                     &BIO_free};
+  const auto free_all = [](STACK_OF(X509) * all) { sk_X509_pop_free(all, X509_free); };
+  const std::unique_ptr<STACK_OF(X509), decltype(free_all)> chain{sk_X509_new_null(), free_all};
+  const std::unique_ptr<X509_STORE_CTX, decltype(&X509_STORE_CTX_free)> verifier{X509_STORE_CTX_new(),
+                                                                                 &X509_STORE_CTX_free};
+  MUSTER_INVARIANT(in && chain && verifier, "OpenSSL has memory for a verification");
+  while (X509* next = PEM_read_bio_X509(in.get(), nullptr, nullptr, nullptr)) sk_X509_push(chain.get(), next);
+  bool is_trusted = false;
+  if (X509* own = sk_X509_value(chain.get(), 0);
+      own != nullptr && X509_STORE_CTX_init(verifier.get(), SSL_CTX_get_cert_store(&context), own, chain.get()) == 1) {
+    X509_STORE_CTX_set_flags(verifier.get(), X509_V_FLAG_NO_CHECK_TIME);
+    is_trusted = X509_verify_cert(verifier.get()) == 1;
+  }
+  ERR_clear_error();
+  return is_trusted;
 }
 
 }  // namespace muster::net

@@ -1,6 +1,8 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
+#include <string_view>
 
 #include "muster/cluster/certificate_status.hpp"
 #include "muster/config/property_map.hpp"
@@ -23,5 +25,10 @@ struct certificate_needs {
 /// 14 days or in the last quarter of its lifetime, whichever is shorter.
 [[nodiscard]] cluster::certificate_status check_certificate(ssl_ctx_st& context, const config::property_map& properties,
                                                             certificate_needs needs, std::int64_t now_s);
+
+/// The context's certificate and its intermediate CAs, in PEM. Empty if it has none.
+[[nodiscard]] std::string chain_of(ssl_ctx_st& context);
+/// Whether the context's CAs accept a result of `chain_of`, apart from its dates and its purpose.
+[[nodiscard]] bool trusts_chain(ssl_ctx_st& context, std::string_view pem);
 
 }  // namespace muster::net

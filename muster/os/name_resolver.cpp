@@ -232,7 +232,7 @@ name_resolver::~name_resolver() {
   }
 }
 
-void name_resolver::resolve(const std::string& host, handler on_done) {
+void name_resolver::resolve(const std::string& host, const handler& on_done) {
   if (is_numeric_host(host)) return on_done(query(host));
   if (process_names().request(host, {this, /*takes_last_addresses=*/true, on_done})) return;
   on_done(failure_of(host, outcome::temporary_failure, "too many lookups are running, or no thread can be started"));

@@ -56,7 +56,7 @@ class name_resolver {
 
   /// Starts a lookup, and passes its outcome to `on_done`. Only a name's first lookup is awaited in full. For later
   /// ones, `on_done` gets the last addresses or the last failure after `refresh_timeout`.
-  void resolve(const std::string& host, handler on_done);
+  void resolve(const std::string& host, const handler& on_done);
   /// Like `resolve`, but never gives the last addresses. Use it if the peer cannot prove its identity. Returns false,
   /// without calling `on_done`, if too many lookups are running or no thread can be started.
   bool look_up(const std::string& host, callback on_done);

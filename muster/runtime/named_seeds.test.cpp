@@ -76,7 +76,10 @@ TEST_F(named_seeds_test, resolve_a_name_for_each_send_with_one_lookup_at_a_time)
 
 TEST_F(named_seeds_test, do_not_invite_another_cluster_at_a_remembered_address) {
   start();
-  const auto hello = encode_frame({.layer = channel::membership}, membership::encode({.body = membership::hello{}}));
+  const membership::message greeting{.from = {"a", membership::incarnation{1}, membership::incarnation{0}},
+                                     .body = membership::hello{.sender = {"cluster", {}, "address", {}}},
+                                     .news = {}};
+  const auto hello = encode_frame({channel::membership, /*cluster=*/1, "a", 1}, membership::encode(greeting));
   for (const auto state : {os::resolution::outcome::found, os::resolution::outcome::pending}) {
     EXPECT_EQ(seeds_->send(seed_address_, channel::membership, std::make_shared<const bytes>(hello)),
               send_outcome::accepted);

@@ -164,6 +164,8 @@ void node::start(const start_options& options) {
     return;
   }
   proc.replica = std::move(*created);
+  // Some processes take themselves for a last choice. That must cost no failover, and no acknowledged change.
+  if (proc.random() % 8 == 0) proc.replica->set_last_choices({name_});
   world_.observer.on_started(index_);
   post([](process&) {});  // an empty action, so that the replica's initial effects are performed
 }

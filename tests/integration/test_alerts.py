@@ -1,10 +1,11 @@
-"""A real Prometheus with the shipped rules watches a cluster. Each minute of the rules lasts a second here."""
+"""A real Prometheus with the shipped rules watches a cluster or an agent. Each minute of the rules lasts a second here."""
 
 import json
 import re
 import unittest
 import urllib.parse
 
+from support.agents import AgentGrid
 from support.grid import wait_until
 from support.installed import CFLAGS, LIBS, SOURCES, InstalledTest
 from support.ports import free_port
@@ -77,6 +78,18 @@ class AlertsTest(InstalledTest):
         back.process.kill()
         for alert in ("MusterNodeDown", "MusterKeyWithoutActor", "MusterAsksFail", "MusterMessagesReachNoActor"):
             wait_until(lambda: alert in self.alerts_so_far(), f"{alert} fires")
+
+    def test_a_crash_loop_raises_the_critical_alert(self):
+        grid = self.enterContext(AgentGrid())
+        agent = grid.add_agent("a", "--dev").start()
+        self.targets = [f"127.0.0.1:{agent.http_port}"]
+        self.start_prometheus()
+        # Each process lasts longer than the alert waits, and never passes its check.
+        agent.muster("run", "api", "--dir", "/", "--check", "/", "--", "/bin/sh", "-c", "sleep 3; exit 1", "{port}",
+                     status=1)
+        firing = 'ALERTS{alertname="MusterCannotServe",alertstate="firing",severity="critical"}'
+        wait_until(lambda: self.query(f"count_over_time({firing}[10s]) >= 10"), "it fires without a gap")
+        self.assertNotIn("problem_ended kind=service_unavailable", agent.log())
 
 
 if __name__ == "__main__":

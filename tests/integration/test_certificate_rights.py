@@ -117,7 +117,7 @@ class RightsTest(LocatorTest):
             (Muster.Replica, "callRoute", NOBODY,
              lambda: peer().callRoute("Bearer " + replica.token, "", True, "GET", "/api/v1/tokens", "")[0] == 200),
             (Muster.Replica, "getProxy", ANYONE, lambda: peer().getProxy() is not None),
-            (Muster.Replica, "getCallerAddress", ANYONE, lambda: peer().getCallerAddress() == "127.0.0.1"),
+            (Muster.Replica, "getCallerAddress", ANYONE, lambda: peer().getCallerAddress().startswith("127.")),
             (Muster.Replica, "getAddresses", {"server"}, lambda: bool(peer().getAddresses())),
             (Muster.Replica, "inspect", NOBODY, inspects),
             (Muster.Replica, "shutdown", NOBODY, shuts_down),

@@ -56,6 +56,7 @@ class AddressesTest(HostsTest):
             lost.kill()
             shutil.rmtree(f"{self.grid.directory}/ca-{lost.machine.name}")
         master, _ = self.build_grid(join, "a", "b", hosts=("new-a", "new-b"))
+        master.muster("token", "create", "operator")
         if join != ALL_SERVERS:
             agent.kill()
             agent.words[agent.words.index(ALL_SERVERS)] = join

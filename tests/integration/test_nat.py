@@ -1,9 +1,14 @@
 """Server agents run in containers with published ports, so that none has the address at which the others reach it."""
 
+import os
 import unittest
 
 from support.hosts import ALL_SERVERS, HostsTest, run_on
+from support.namespaces import CONTAINER_ADDRESS
 from support.privileges import needs_namespaces
+
+LISTENER = ("import socket, sys; port = socket.create_server((sys.argv[2], int(sys.argv[1]))); "
+            "any(port.accept()[0].close() for _ in iter(int, 1))")
 
 
 @needs_namespaces
@@ -42,6 +47,15 @@ class NatTest(HostsTest):
         servers[1].muster("replicas", "promote", "b", token=servers[0].token)
         self.wait(lambda: servers[0].roles() == {"a": "slave", "b": "master", "c": "slave"}, "b is the master")
         self.assertNotIn("behind_nat", self.grid.last_logs())
+
+    def test_an_update_that_listens_only_on_loopback_does_not_pass_behind_nat(self):
+        server = self.add_container("a", "--server", "--run-programs", "--bind", CONTAINER_ADDRESS, advertises=True)
+        self.network.set_name(ALL_SERVERS, server.machine.host)
+        self.bootstrap(server)
+        os.chmod(self.grid.directory, 0o755)  # as root, a node runs programs as another user
+        program = ("--dir", "/", "--grace", "2s", "--", "/usr/bin/python3", "-c", LISTENER, "{port}")
+        self.wait(lambda: server.muster("run", "web", *program, "0.0.0.0"), "the program passes")
+        self.assertIn("listens only on loopback", server.muster("run", "web", *program, "127.0.0.1", status=1))
 
     def test_an_agent_behind_nat_names_the_option(self):
         server = self.add_agent("a", "--server")

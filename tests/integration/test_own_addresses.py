@@ -135,7 +135,7 @@ class LateNetworkTest(DaemonTest):
         self.network.set_name("a.test", self.a.host)
         node = self.start_node(self.a, "--IceGrid.Node.CollocateRegistry=1", *self.registry_options(self.a, "a.test"))
         wait_log(node, "event=serving")
-        self.network.set_name("a.test")
+        self.network.set_name("a.test", self.b.host)
         node.process.send_signal(signal.SIGUSR2)
         wait_log(node, "event=reload_refused.*a.test:4072 cannot be opened")
 

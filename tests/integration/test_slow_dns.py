@@ -50,7 +50,7 @@ class GridTest(HostsTest):
         self.dns.slow_down()
         outdated.replica_name = "Master"
         self.assertEqual(outdated.start(wait=False).wait_end(), 1)
-        self.assertIn("'Newer'", outdated.log().splitlines()[-1])
+        self.assertRegex(outdated.log(), "event=start_refused.*'Newer'")
         self.assertEqual("event=name_lookup_pending" in outdated.log(), not has_last_addresses)
 
     def test_a_promotion_does_not_drop_a_change_while_a_first_lookup_is_slow(self):

@@ -31,7 +31,8 @@ class WipedMasterTest(OperatorTest):
     def test_an_emptied_master_does_not_stop_the_servers_and_both_grids_name_the_remedy(self):
         self.wipe(self.master)
         self.master.start()
-        problems = self.wait_problems("other_grid node1", possible=["replica_refused slave1"])
+        problems = self.wait_problems("other_grid node1", "replica_in_trouble Master",
+                                      possible=["replica_refused slave1"])
         self.assertIn("--initdb-from-replica slave1", problems["other_grid node1"])
         self.slave.wait_log("event=problem_found kind=other_grid subject=node1")
         self.master.stop()
@@ -56,7 +57,7 @@ class WipedMasterTest(OperatorTest):
         self.wipe(self.slave)
         self.wipe(self.master)
         self.master.start()
-        self.wait_problems("other_grid node1")
+        self.wait_problems("other_grid node1", "replica_in_trouble Master")
         self.assertTrue(is_alive(self.pid))
         self.slave.start()
         self.wait_kept()
@@ -81,7 +82,7 @@ class WipedMasterTest(OperatorTest):
         self.slave.kill()
         self.wipe(self.master)
         self.master.start()
-        self.wait_problems("other_grid node1")
+        self.wait_problems("other_grid node1", "replica_in_trouble Master")
         self.assertIn("stop it first", muster("nodes", "leave", self.node.data, status=1))
         self.assertIn("not the data directory", muster("nodes", "leave", self.grid.directory, status=1))
         self.node.stop()

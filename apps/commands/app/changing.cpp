@@ -18,6 +18,7 @@
 #include "apps/commands/operate/terminal.hpp"
 #include "apps/commands/operate/unreachable_servers.hpp"
 #include "apps/commands/operate/views.hpp"
+#include "muster/base/base64.hpp"
 #include "muster/base/duration_text.hpp"
 #include "muster/grid/catalog/apply.hpp"
 #include "muster/grid/catalog/descriptor/difference.hpp"
@@ -256,6 +257,17 @@ void warn_of_down_nodes(const planned_change& change, const grid_connection& gri
   }
 }
 
+/// Warns if the change hides registered instances. The master rejects a rolling change instead, unless the operator
+/// has accepted that. A registry before 0.9.0 lacks the route.
+void warn_of_hiding(const config::app_command_line& line, const planned_change& change, const grid_connection& grid,
+                    report& out) {
+  if (!change.after || (line.rolls && !line.is_dry_run && !line.allows_down_nodes)) return;
+  const catalog::change sync = catalog::sync_application{/*edit=*/{}, change.after->application};
+  const auto checked = operate::call_route(std::bind_front(&grid_connection::call, &grid), "POST", {"changes", "check"},
+                                           /*parameters=*/{}, bytes_to_base64(catalog::encode(sync)));
+  if (const auto hidden = checked ? operate::field(*checked, "hides") : ""; !hidden.empty()) out.warn(hidden);
+}
+
 /// Checks for unfinished rollouts before any file is deployed. The master checks this too, but one file at a time.
 void check_rollouts(const config::app_command_line& line, const std::vector<planned_change>& changes,
                     const grid_connection& grid, report& out) {
@@ -320,6 +332,7 @@ void change_applications(const config::app_command_line& line, report& out) {
   warn_of_unseen_nodes(files, grid, out);
   for (planned_change& change : *changes) {
     const operate::unreachable_servers unreachable{std::bind_front(&registry_access::read_list, &access)};
+    warn_of_hiding(line, change, **access.connect(), out);
     if (const auto done = carry_out(line, change, access); !done) return report_refusal(change, done.error(), out);
     report_change(line, change, out);
     if (!line.allows_down_nodes) warn_of_down_nodes(change, **access.connect(), out);

@@ -121,6 +121,7 @@ void list_applications(const config::app_command_line& line, report& out) {
   if (!state) return out.add_error(state.error());
   auto rollouts = member_of_applications(**access.connect(), "rollout");
   auto versions = member_of_applications(**access.connect(), "version");
+  auto failing = member_of_applications(**access.connect(), "failing_servers");
   std::map<std::string_view, const catalog::application*> by_name;
   std::size_t width = 0;
   for (const catalog::application& stored : state->applications()) {
@@ -133,7 +134,11 @@ void list_applications(const config::app_command_line& line, report& out) {
     summary["counts"] = counts_json(*stored->owned);
     const auto& rollout = rollouts[api::to_json_text(name)];
     summary["rollout"] = rollout;
-    const auto progress = rollout.is_null() ? "" : "; rollout " + printable(operate::rollout_text(rollout));
+    summary["failing_servers"] = failing[api::to_json_text(name)];
+    auto progress = rollout.is_null() ? "" : "; rollout " + printable(operate::rollout_text(rollout));
+    if (const auto count = operate::field(summary, "failing_servers"); !count.empty() && count != "0") {
+      progress += fmt::format("; {} failing", count == "1" ? "1 server is" : count + " servers are");
+    }
     out.add(std::move(summary),
             fmt::format("{:<{}}  revision {} of {} by {}: {}{}{}\n{}", name, width, stored->info->revision,
                         utc_text(stored->info->updateTime), stored->info->updateUser, counts_text(*stored->owned),

@@ -90,8 +90,10 @@ std::string rollout_text(const json::value& rollout) {
 std::string left_out_text(const json::value& rollout) { return printable(cell_of(rollout, "left_out").text); }
 
 std::string state_text(const json::value& item) {
+  // Releases before 0.9.0 do not send `failing`.
+  const bool is_failing = field(item, "failing") == "true" || !field(item, "check_failure").empty();
   return fmt::format("{}{}{}", field(item, "state"), field(item, "enabled") == "false" ? ",disabled" : "",
-                     field(item, "check_failure").empty() ? "" : ",failing");
+                     is_failing ? ",failing" : "");
 }
 
 std::string list_view(std::string_view noun, const json::array& items) {

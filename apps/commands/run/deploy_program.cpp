@@ -301,6 +301,11 @@ result<void> deploy(const config::deploy_program& command, const program_templat
                                                       before->program.pwd)));
   }
   if (command.is_dry_run) {
+    const auto checked =
+        start->grid->call("POST", {"applications", "validate"}, /*parameters=*/{}, descriptor_text(wanted));
+    if (const auto hidden = checked ? field(*checked, "hides") : ""; !hidden.empty()) {
+      print_warning("muster run", printable(hidden) + "; it needs --allow-down");
+    }
     print_result(report.writes_json, report.fields, /*text=*/"");
     return {};
   }

@@ -49,7 +49,7 @@ result<std::optional<api::principal>> agent_backend::find_token(std::string_view
   const auto facts = agent_.current()->facts;
   if (!facts) {
     return fail(errc::unavailable,
-                "this agent has reached no replica, so it cannot verify tokens yet; see the agent's log");
+                "this agent has reached no replica, so it cannot verify tokens yet; `muster status` says why");
   }
   return front_end::owner_of_token(facts->tokens, token);
 }
@@ -80,7 +80,7 @@ result<bool> agent_backend::can_answer(const consul::query& asked) {
   }
   if (found != agents::coverage::unknown) return found == agents::coverage::known;
   return fail(errc::unavailable,
-              "this agent reaches no replica, and has no cached answer to this query; see the agent's log");
+              "this agent reaches no replica, and has no cached answer to this query; `muster status` says why");
 }
 
 std::shared_ptr<const services::picture> agent_backend::current() {

@@ -41,10 +41,12 @@ agent_driver::call_sink relay_to(const std::shared_ptr<os::http_exchange>& excha
 }  // namespace
 
 agent_front_end::agent_front_end(agent_driver& agent, const std::string& name, const config::agent_settings& settings,
-                                 replica_front_end collocated, std::function<os::http_response()> metrics)
+                                 replica_front_end collocated, std::function<os::http_response()> metrics,
+                                 std::function<std::vector<std::string>()> own_problems)
     : agent_{agent},
       collocated_{std::move(collocated)},
       metrics_{std::move(metrics)},
+      own_problems_{std::move(own_problems)},
       backend_{agent, settings},
       consul_{backend_, {name, settings.services.datacenter, settings.address}, strand_} {
   strand_.at_turn_end([this] {
@@ -117,7 +119,8 @@ void agent_front_end::edit(const std::shared_ptr<os::http_exchange>& exchange, c
 void agent_front_end::pass_on(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender) {
   const auto send = [this, exchange, sender](std::string body) {
     const auto& request = exchange->request();
-    backend_.pass_on(sender, {request.method, request.target, std::move(body)}, sink_for(exchange, sender));
+    backend_.pass_on(sender, {request.method, request.target, std::move(body)},
+                     with_own_problems(sink_for(exchange, sender)));
   };
   // Check the caller's rights before reading the body, so that an unauthorized caller can neither fill the agent's
   // memory nor cause traffic to the replica.
@@ -127,6 +130,17 @@ void agent_front_end::pass_on(const std::shared_ptr<os::http_exchange>& exchange
     return front_end::json_responder_of(exchange)(api::with_token_file(user.error(), collocated_.token_file, sender));
   }
   is_read ? send(/*body=*/{}) : exchange->read_body(send);
+}
+
+agent_driver::call_sink agent_front_end::with_own_problems(agent_driver::call_sink sink) const {
+  return [&agent = agent_, own_problems = own_problems_, sink = std::move(sink)](result<agents::http_answer> answer) {
+    if (!answer && answer.error().code == errc::unavailable && !agent.current()->has_source) {
+      const auto found = own_problems();
+      answer.error().message =
+          "this agent reaches no replica: " + (found.empty() ? "none answers" : registry::join_truncated(found, "; "));
+    }
+    return sink(std::move(answer));
+  };
 }
 
 agent_driver::call_sink agent_front_end::sink_for(const std::shared_ptr<os::http_exchange>& exchange,

@@ -26,7 +26,8 @@ class agent_front_end {
   };
 
   agent_front_end(agent_driver& agent, const std::string& name, const config::agent_settings& settings,
-                  replica_front_end collocated, std::function<os::http_response()> metrics);
+                  replica_front_end collocated, std::function<os::http_response()> metrics,
+                  std::function<std::vector<std::string>()> own_problems);
   agent_front_end(const agent_front_end&) = delete;
   agent_front_end& operator=(const agent_front_end&) = delete;
   ~agent_front_end() { stop(); }
@@ -47,6 +48,8 @@ class agent_front_end {
   void edit(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
             const api::instance_request& wanted);
   void pass_on(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender);
+  /// Wraps `sink`, so that an error names this machine's own problems if no replica is reachable.
+  [[nodiscard]] agent_driver::call_sink with_own_problems(agent_driver::call_sink sink) const;
   /// Returns a sink that relays a replica's answer to the client. For `/api/v1/caller`, it adds the path of the token
   /// file. For `/api/v1/services`, it falls back to the agent's own list if the replica is unreachable or stale.
   [[nodiscard]] agent_driver::call_sink sink_for(const std::shared_ptr<os::http_exchange>& exchange,
@@ -55,6 +58,7 @@ class agent_front_end {
   agent_driver& agent_;
   const replica_front_end collocated_;
   const std::function<os::http_response()> metrics_;
+  const std::function<std::vector<std::string>()> own_problems_;
   std::atomic<bool> is_awake_{false};
   agent_backend backend_;
   os::strand strand_{{.name = "agent http", .turn_tasks_max = 64}};

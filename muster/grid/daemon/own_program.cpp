@@ -31,6 +31,7 @@ constexpr const char* trial_variable = "MUSTER_IS_ON_TRIAL";
 /// a reload.
 constexpr const char* ports_variable = "MUSTER_PARENT_PORTS";
 constexpr const char* certificate_variable = "MUSTER_PARENT_CERTIFICATE_IS_UNUSABLE";
+constexpr const char* chain_variable = "MUSTER_PARENT_CERTIFICATE_CHAIN";
 constexpr std::chrono::seconds trial_time_max{20};
 
 std::vector<char*> to_pointers(const std::vector<std::string>& texts) {
@@ -100,7 +101,12 @@ std::optional<bool> own_program::has_parent_unusable_certificate() {
   return text != nullptr ? std::optional{*text == '1'} : std::nullopt;
 }
 
-result<std::string> own_program::ask(question asked, bool has_unusable_certificate) const {
+std::string own_program::chain_of_parent() {
+  const char* text = std::getenv(chain_variable);
+  return text != nullptr ? text : "";
+}
+
+result<std::string> own_program::ask(question asked, const running_certificate& certificate) const {
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) return fail(execution_failure(path_));
   const file_descriptor output{ends[0]};
@@ -117,7 +123,8 @@ result<std::string> own_program::ask(question asked, bool has_unusable_certifica
   auto variables = variables_;
   variables.push_back(std::string{trial_variable} + "=1");
   variables.push_back(fmt::format("{}={}", ports_variable, fmt::join(own_listening_ports(), " ")));
-  variables.push_back(fmt::format("{}={:d}", certificate_variable, has_unusable_certificate));
+  variables.push_back(fmt::format("{}={:d}", certificate_variable, certificate.is_unusable));
+  variables.push_back(fmt::format("{}={}", chain_variable, certificate.trusted_chain));
   pid_t child = 0;
   const int failure = ::posix_spawn(&child, path_.c_str(), &actions, nullptr, to_pointers(arguments).data(),
                                     to_pointers(variables).data());

@@ -38,6 +38,16 @@ class own_program {
   /// older than release 0.8.0.
   [[nodiscard]] static std::optional<bool> has_parent_unusable_certificate();
 
+  /// In a trial run before a reload: `running_certificate::trusted_chain`. Empty if the running daemon is older than
+  /// release 0.9.0.
+  [[nodiscard]] static std::string chain_of_parent();
+
+  /// What a trial run needs to know about the certificate that the running daemon uses.
+  struct running_certificate {
+    bool is_unusable;
+    std::string trusted_chain;  ///< in PEM; set only if the new CAs must still accept this chain
+  };
+
   enum class question : std::uint8_t {
     version,
     configuration,  ///< the child gets this process's arguments, and only checks whether it could start
@@ -45,7 +55,7 @@ class own_program {
   /// Runs the installed program, and returns the last line of its standard output and error. Fails if it cannot be
   /// executed. Also kills it and fails if its output has not ended after 20 s, or if this process gets SIGTERM or
   /// SIGINT meanwhile.
-  [[nodiscard]] result<std::string> ask(question asked, bool has_unusable_certificate = false) const;
+  [[nodiscard]] result<std::string> ask(question asked, const running_certificate& certificate = {}) const;
   /// Replaces this program with the installed one, and returns only on failure. The process keeps its id, its children,
   /// its standard streams and its blocked signals.
   [[nodiscard]] error replace(passed_sockets sockets) const;

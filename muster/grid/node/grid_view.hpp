@@ -21,7 +21,8 @@ struct replica_contact {
 struct grid_view {
   uuid database{};  ///< the id of the grid's database; none until the machine first connects to a replica
   std::vector<replica_contact> replicas{};
-  std::size_t known_replicas{0};  ///< the number of known replicas, including those without a session
+  std::size_t known_replicas{0};        ///< the number of known replicas, including those without a session
+  std::vector<std::string> failures{};  ///< why no session could be opened; empty while there is one
 
   /// Whether at least one replica responds, and all responding replicas are stale. In that case the machine has newer
   /// information about its own servers than the replicas do.

@@ -85,7 +85,7 @@ class node {
   [[nodiscard]] std::optional<own_server> find_server(const std::string& id) const;
   [[nodiscard]] std::vector<own_server> servers_with(std::string_view adapter_or_group) const;
   [[nodiscard]] grid_view view() const {
-    return {grid_.database().value_or(uuid{}), sessions_.contacts(), grid_.replica_count()};
+    return {grid_.database().value_or(uuid{}), sessions_.contacts(), grid_.replica_count(), sessions_.failures()};
   }
 
  private:

@@ -86,15 +86,14 @@ void own_grid::join_with_servers(const uuid& new_database) {
   join(new_database);
 }
 
-void own_grid::join_first(const std::string& name, const node_protocol::position& position) {
+void own_grid::join_first(const std::string& name, const uuid& new_database) {
   const auto& former = shared_.settings.former_grid;
   const auto has_name = [&](const node_protocol::member& one) { return one.address.name == name; };
-  // A new grid has at most one change, which has created its first token.
-  const bool is_rebuilt = former && shared_.settings.is_agent && former->database != position.database &&
-                          position.serial <= 1 && std::ranges::any_of(former->replicas, has_name);
-  if (!is_rebuilt) return join(position.database);
+  const bool is_rebuilt = former && shared_.settings.is_agent && former->database != new_database &&
+                          std::ranges::any_of(former->replicas, has_name);
+  if (!is_rebuilt) return join(new_database);
   current_ = former;
-  join_with_servers(position.database);
+  join_with_servers(new_database);
 }
 
 bool own_grid::is_inherited(const std::string& server) const {

@@ -43,8 +43,8 @@ class own_grid {
   /// of the new grid mentions it in an `assignment`.
   void join_with_servers(const uuid& new_database);
   /// Joins the grid of the replica `name`, while the node has no grid. An agent whose --join has changed keeps its
-  /// servers if that grid is new, and its former grid had a replica of that name.
-  void join_first(const std::string& name, const node_protocol::position& position);
+  /// servers if its former grid had a replica of that name.
+  void join_first(const std::string& name, const uuid& new_database);
   [[nodiscard]] bool is_inherited(const std::string& server) const;
   /// Replaces the known replicas with the master's list, so that replicas that an operator has removed disappear. The
   /// list also omits replicas that this master has never met, so an unlisted replica is dropped only if the master

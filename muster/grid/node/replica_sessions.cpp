@@ -110,7 +110,7 @@ void replica_sessions::handle(link_id link, const node_protocol::welcome& messag
   peer.status = {};
   // A new node joins the grid as soon as a configured replica answers. If it waited for its list of servers, a replica
   // of another grid could answer first at one of the listed replicas' addresses.
-  if (!grid_.database() && peer.is_named) grid_.join_first(message.replica, message.status.log_position);
+  if (!grid_.database() && peer.is_named) grid_.join_first(message.replica, message.status.log_position.database);
   peer.is_open = true;
   peer.session_timeout = message.session_timeout;
   peer.retry_backoff.reset();
@@ -371,7 +371,7 @@ void replica_sessions::complain_about(const replica& peer, const std::string& te
     shared_.effects.messages.push_back({*peer.link, node_protocol::complaint{text}});
   }
   complain(text);
-  if (complained_about_.size() < replicas_max && complained_about_.insert(peer.name).second) {
+  if (complained_about_.size() < replicas_max && complained_about_.try_emplace(peer.name, text).second) {
     shared_.effects.events.push_back(event{severity::error, "other_grid"}.with("message", text));
   }
 }
@@ -529,7 +529,7 @@ void replica_sessions::choose_source() {
   }
   const auto new_source = best != nullptr ? best->link : std::nullopt;
   if (best != nullptr && !grid_.database()) {
-    grid_.join_first(best->name, best->status.log_position);
+    grid_.join_first(best->name, best->status.log_position.database);
     learn_replicas_from(*best);
   }
   if (new_source == source_) return;
@@ -552,6 +552,16 @@ std::vector<replica_contact> replica_sessions::contacts() const {
   std::vector<replica_contact> out;
   for (const auto& [endpoints, peer] : replicas_) {
     if (peer.link && peer.is_open) out.push_back({{peer.name, peer.internal_proxy}, peer.is_silent, peer.is_outdated});
+  }
+  return out;
+}
+
+std::vector<std::string> replica_sessions::failures() const {
+  std::vector<std::string> out;
+  if (std::ranges::any_of(replicas_, [](const auto& entry) { return entry.second.is_open; })) return out;
+  for (const auto& [name, text] : complained_about_) out.push_back(text);
+  for (const auto& [endpoints, peer] : replicas_) {
+    if (!peer.logged_failure.empty()) out.push_back(peer.logged_failure);
   }
   return out;
 }

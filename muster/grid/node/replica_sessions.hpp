@@ -59,6 +59,8 @@ class replica_sessions {
 
   [[nodiscard]] std::vector<link_id> open_links() const;
   [[nodiscard]] std::vector<replica_contact> contacts() const;
+  /// Why the node has no session. Empty if it has one.
+  [[nodiscard]] std::vector<std::string> failures() const;
   [[nodiscard]] bool hears_source() const { return source_ && !find(*source_)->is_silent; }
   [[nodiscard]] bool has_assignment() const noexcept { return applied_position_.has_value(); }
 
@@ -141,7 +143,7 @@ class replica_sessions {
   instant search_at_;
   std::optional<instant> warn_at_;  ///< when to log a warning if there is still no session
 
-  std::set<std::string> complained_about_;  ///< the names of the replicas for which a problem has been logged
+  std::map<std::string, std::string> complained_about_;  ///< the problem that was logged for each replica's name
   bool complains_about_master_{false};
   std::optional<link_id> source_;
   /// Set from a subscription until the replica answers with the complete list of servers. Partial lists that arrive

@@ -4,6 +4,7 @@
 #include "muster/grid/catalog/descriptor/expand_server.hpp"
 #include "muster/grid/catalog/descriptor/update.hpp"
 #include "muster/grid/registry/administration.hpp"
+#include "muster/grid/registry/hidden_instances.hpp"
 #include "muster/grid/registry/kept_servers.hpp"
 #include "muster/grid/registry/restart_check.hpp"
 
@@ -136,7 +137,9 @@ void administration::change_application(const requester& caller, const std::stri
     }
     const auto* added = std::get_if<catalog::add_application>(&change);
     if (added != nullptr && policy.rolling_delay) {
-      const auto checked = check_spares_kept_servers(state, *added->descriptor, policy.allows_down_nodes);
+      const auto checked = check_spares_kept_servers(state, *added->descriptor, policy.allows_down_nodes).and_then([&] {
+        return check_hides_nothing(state, *added->descriptor, policy.allows_down_nodes);
+      });
       if (!checked) return fail(checked.error());
     }
     if (policy.restarts != restarts::refused) return change;

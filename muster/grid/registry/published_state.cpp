@@ -4,6 +4,14 @@
 
 namespace muster::registry {
 
+std::set<std::string> replica_list::unreachable() const {
+  std::set<std::string> out;
+  for (const auto& caller : replicas) {
+    for (const auto& [name, address] : caller.unreachable) out.insert(name);
+  }
+  return out;
+}
+
 result<void> published_state::check_master_runs(catalog::release needed) const {
   const auto* master = replicas->find(master_name);
   if (master == nullptr || catalog::is_at_least(master->condition.version, needed)) return {};

@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -48,6 +49,8 @@ struct replica_list {
     }
     return nullptr;
   }
+  /// The names of the replicas that one of the others cannot call.
+  [[nodiscard]] std::set<std::string> unreachable() const;
 };
 
 /// The state of this replica at one instant, for the threads that read it. It is immutable: each commit and each change

@@ -187,6 +187,12 @@ replica_directory::views replica_directory::examined_views(const published_state
   for (const auto& replica : active_->replicas) {
     auto& view = view_of(replica.published.name, present);
     view.undecided_tail = replica.undecided_tail;
+    for (const auto& caller : active_->replicas) {
+      const auto tried = caller.unreachable.find(view.name);
+      if (tried == caller.unreachable.end()) continue;
+      view.unreachable_at = tried->second;
+      view.tried_by.insert(caller.published.name);
+    }
     view.ignores_revocations = !own_->revoked.empty() && view.name != name() &&
                                !catalog::is_at_least(replica.condition.version, catalog::release_with::revocations);
   }

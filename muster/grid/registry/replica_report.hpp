@@ -10,6 +10,7 @@
 #include "muster/grid/locator/well_known.hpp"
 #include "muster/grid/node/protocol/condition.hpp"
 #include "muster/grid/services/agents/roster.hpp"
+#include "muster/grid/services/problems/problem.hpp"
 #include "muster/grid/trust/revocations.hpp"
 
 namespace muster::registry {
@@ -45,6 +46,11 @@ struct report_tail {
   /// The slaves whose storage is full. Such a slave lists itself, and its master passes the names on.
   std::vector<std::string> full_slaves{};
   std::vector<driven_rollout> rollouts{};  ///< only their waits are encoded here, and the rest in the report's head
+
+  // Since 0.9.0:
+  std::vector<problems::reported_problem> problems{};  ///< the problems that this replica has found itself
+  /// Maps each active replica to which this one cannot open a connection to the addresses that it has tried.
+  std::map<std::string, std::string> unreachable{};
 
   friend bool operator==(const report_tail&, const report_tail&) = default;
 };

@@ -33,10 +33,15 @@ void explain_failure(service& replica, const std::string& server, const error& c
     const auto message = fmt::format("server '{}' does not serve: {}", server, cause.message);
     return fail_with_last_lines(replica, server, message, since_ms, answer);
   }
-  // The other problems of a server already include its output, or the cause of a failed installation.
-  if (found.front().kind != problems::kind::server_check_failed)
-    return fail_soon(replica, found.front().message, answer);
-  fail_with_last_lines(replica, server, found.front().message, last_failure_time(*state, server), answer);
+  const auto& [kind, message] = found.front();
+  const auto& failure = reported->status.condition.last_failure;
+  if (kind == problems::kind::server_check_failed) {
+    return fail_with_last_lines(replica, server, message, failure.time_ms, answer);
+  }
+  // The problem of a failed process includes its output, once the node has read that.
+  const bool is_complete = kind == problems::kind::installation_failed || !failure.output.empty();
+  is_complete ? fail_soon(replica, message, answer)
+              : fail_with_last_lines(replica, server, message, /*since_ms=*/0, answer);
 }
 
 /// Returns a message if the server fails its check, or has failed after `failure_time_ms` (by its node's clock).

@@ -151,8 +151,9 @@ void service::turn() {
   allocations_->turn();
   follow_services();
   trust_.turn(now);
-  edit_report([&](replica_report& report) { describe_parts(report, now); });
   publisher_.update_problems();
+  reported_problems_.update(current()->problems, now);
+  edit_report([&](replica_report& report) { describe_parts(report, now); });
   if (starts_serving) {
     stage_ = stage::serving;
     listener_.on_serving();
@@ -160,10 +161,10 @@ void service::turn() {
   serve_observers();
   ends_.turn(current()->nodes.servers, current()->view.state, now);
   audit_.tick(now);
-  strand_.wake_at(
-      std::min({driver_.next_deadline(), sessions_.next_deadline(), nodes_.next_deadline(), audit_.next_deadline(),
-                ends_.next_deadline(), allocations_->next_deadline(), instances_.monitor().next_deadline(),
-                agents_.next_deadline(), roles_.next_deadline(), trust_.next_deadline()}));
+  strand_.wake_at(std::min({driver_.next_deadline(), sessions_.next_deadline(), nodes_.next_deadline(),
+                            audit_.next_deadline(), ends_.next_deadline(), allocations_->next_deadline(),
+                            instances_.monitor().next_deadline(), agents_.next_deadline(), roles_.next_deadline(),
+                            trust_.next_deadline(), reported_problems_.next_deadline()}));
 }
 
 void service::follow_role() {
@@ -194,6 +195,7 @@ void service::describe_parts(replica_report& report, instant now) {
   report.pauses_removal = instances_.monitor().pauses_removal();
   report.roster = agents_.roster().summary();
   report.revoked = trust_.revoked();
+  report.problems = reported_problems_.selected();
 }
 
 void service::serve_observers() {

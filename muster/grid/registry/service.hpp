@@ -24,6 +24,7 @@
 #include "muster/grid/registry/session_registry.hpp"
 #include "muster/grid/registry/transport.hpp"
 #include "muster/grid/registry/trust_keeper.hpp"
+#include "muster/grid/services/problems/problem_selection.hpp"
 
 namespace muster::registry {
 
@@ -192,6 +193,7 @@ class service {
   trust_keeper trust_;
   registrar registrar_;
   role_keeper roles_;
+  problems::problem_selection reported_problems_;
   bool accepts_deployments_;
   std::uint64_t announced_index_{0};  ///< the service view's version at the last `on_services_changed_`
 

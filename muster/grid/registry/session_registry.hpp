@@ -62,6 +62,7 @@ class session_registry {
   [[nodiscard]] bool is_open(session::session_id id) const noexcept { return table_.find(id) != nullptr; }
   /// Ends all sessions and refuses new ones.
   void close();
+  [[nodiscard]] instant now() const { return strand_.now(); }
 
  private:
   void handle_ended(const session::session_info& session);

@@ -3,6 +3,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -106,6 +107,9 @@ class replica {
   void handle_slow_lookup(std::uint64_t round) noexcept;
   /// Removes an entry of `known_replicas`, because the replica was retired or its address now belongs to another grid.
   void forget_replica(const replica_info& known, instant now);
+  /// Sets the replicas that should succeed the master only if no other can. This only orders the candidates of an
+  /// automatic failover or switchover.
+  void set_last_choices(std::set<std::string> names);
   /// This replica's endpoints have changed, or have just become known. The replica announces them immediately.
   void handle_endpoints(bytes endpoints, instant now);
   /// Called when the client endpoints have opened. A master that knows other replicas and has no arbiter then searches

@@ -17,6 +17,7 @@ struct claims {
   /// The reserved service names, in lower case; empty unless `Muster.Registry.Services.Exclusive` is set. `TAG.NAME` is
   /// reserved too, because in DNS a service with that name would hide the tagged instances of `NAME`.
   catalog::named_map<int> names{};
+  bool reserves_names{false};  ///< the value of that property; set only at a replica
 
   /// Updates the reservation of an instance's id. `step` is 1 when a deployed instance is added, and -1 when it is
   /// removed.

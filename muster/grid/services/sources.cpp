@@ -12,6 +12,7 @@
 #include "muster/grid/catalog/encoded_proxy.hpp"
 #include "muster/grid/catalog/registration_rules.hpp"
 #include "muster/grid/deployment/observation/map_difference.hpp"
+#include "muster/grid/node/protocol/peer_texts.hpp"
 #include "muster/grid/services/idle.hpp"
 
 namespace muster::services {
@@ -70,7 +71,11 @@ verdict judge_deployed(const descriptor::server_entry& server, const descriptor:
   if (is_active) return failing("its server runs without this adapter");
   const bool is_starting = status.state == server_state::activating || server.server->activation == "always";
   if (is_starting || status.condition.is_withdrawn) return idle("its server is starting");
-  if (can_be_demanded) return idle(std::string{on_demand_reason});
+  if (can_be_demanded)
+    return {.status = health::critical,
+            .reason = std::string{node_protocol::on_demand_reason},
+            .is_idle = true,
+            .is_asleep = true};
   if (status.state == server_state::activation_timed_out) return failing("its server has not started in time");
   return failing(has_last_run_failed(status.condition) ? "its server has failed" : "its server is stopped");
 }
@@ -181,7 +186,7 @@ instance instance_of(const catalog::adapter& adapter, const catalog::withdrawal*
 
 std::vector<instance> instances_of(const descriptor::server_entry& server,
                                    const std::vector<const descriptor::adapter_entry*>& adapters,
-                                   const deployment::grid_state& grid, const catalog::host* agent) {
+                                   const deployment::grid_state& grid, const catalog::host* agent, bool has_failed) {
   auto declared = declared_by(server, grid.nodes.find(server.node), agent);
   const auto traits = traits_of(server);
   // A server starts on demand if a lookup of its service name can start it (`wakes_by_name`), or if it has adapters
@@ -192,8 +197,10 @@ std::vector<instance> instances_of(const descriptor::server_entry& server,
   const auto judge = [&](const descriptor::adapter_entry* adapter) {
     auto judged = judge_deployed(server, adapter, can_be_demanded, grid);
     judged.can_wake = traits.wakes_by_name && can_start(server, judged, grid);
-    return judged;
+    if (!has_failed || !judged.is_idle) return judged;
+    return verdict{.status = health::critical, .reason = "its server has failed", .can_wake = judged.can_wake};
   };
+  const bool may_fail = can_be_demanded && !has_failed;
   std::vector<instance> out;
   for (const auto* adapter : adapters) {
     const bool is_member = !adapter->replica_group.empty();
@@ -202,8 +209,8 @@ std::vector<instance> instances_of(const descriptor::server_entry& server,
                                .tags = declared.tags,
                                .meta = declared.meta};
     if (const auto* active = grid.activity.adapters.find(adapter->id)) set_endpoint(described, active->proxy());
-    out.push_back({source::ice, record_of(std::move(described)), judge(adapter), server.node, server.id,
-                   can_be_demanded || is_member});
+    out.push_back(
+        {source::ice, record_of(std::move(described)), judge(adapter), server.node, server.id, may_fail || is_member});
   }
   if (declared.name.empty()) return out;
   declared.id = server.id;
@@ -216,7 +223,7 @@ std::vector<instance> instances_of(const descriptor::server_entry& server,
     judged = failing("its node is too old to choose a port");
   }
   out.push_back(
-      {source::deployed, record_of(std::move(declared)), std::move(judged), server.node, server.id, can_be_demanded});
+      {source::deployed, record_of(std::move(declared)), std::move(judged), server.node, server.id, may_fail});
   return out;
 }
 

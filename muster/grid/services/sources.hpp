@@ -33,10 +33,11 @@ void for_each_hosted_change(const catalog::hosted* before, const catalog::hosted
 
 /// Returns an instance for each of the server's adapters, and one more if the server sets `Muster.Service.Name`.
 /// `agent` is null unless the server's node is an agent.
+/// `has_failed` means that the server has exited unexpectedly since it last passed. Its instances are then not idle.
 [[nodiscard]] std::vector<instance> instances_of(const descriptor::server_entry& server,
                                                  const std::vector<const descriptor::adapter_entry*>& adapters,
                                                  const deployment::grid_state& grid,
-                                                 const catalog::host* agent = nullptr);
+                                                 const catalog::host* agent = nullptr, bool has_failed = false);
 
 /// Updates a deployed instance with the status from its own node, independently of any replica.
 [[nodiscard]] instance as_reported(instance deployed, const node_protocol::server_status& status);

@@ -12,6 +12,14 @@ bool instance::has_tags(std::span<const std::string> tags) const {
   });
 }
 
+availability service::availability() const {
+  const int passing = count(health::passing);
+  if (passing + idle == 0) return availability::failing;
+  if (count(health::critical) - idle + count(health::warning) != 0) return availability::degraded;
+  if (passing != 0) return availability::passing;
+  return asleep == idle ? availability::idle : availability::starting;
+}
+
 std::vector<std::string_view> service::sorted_tags() const {
   std::vector<std::string_view> out;
   for (const auto& tag : by_tag) out.push_back(tag.id());

@@ -28,8 +28,9 @@ inline constexpr auto source_names =
 struct verdict {
   health status{health::passing};
   std::string reason{};
-  bool is_idle{false};   ///< the instance is not passing yet, but is starting or would start on demand
-  bool can_wake{false};  ///< a lookup of the service should wait for this instance's server to start
+  bool is_idle{false};    ///< the instance is not passing yet, but is starting or would start on demand
+  bool can_wake{false};   ///< a lookup of the service should wait for this instance's server to start
+  bool is_asleep{false};  ///< the instance is idle until a client requests it; not part of the wire format
 
   friend bool operator==(const verdict&, const verdict&) = default;
 };
@@ -49,7 +50,7 @@ struct instance {
   std::string node{};  ///< the name of a grid node, or of a cluster node
   std::string server{};
   /// If true, the problem `service_unavailable` is suppressed for the whole service, because this instance starts on
-  /// demand, or belongs to a replica group, whose problems are reported separately.
+  /// demand and has not failed, or belongs to a replica group, whose problems are reported separately.
   bool may_fail{false};
   std::vector<transition> history{};  ///< the last changes of status that this replica has seen; never empty in a view
   /// Null unless the instance is on an agent's machine or on an external host.
@@ -76,6 +77,16 @@ struct instance {
 /// Locates an instance in a `view`: the service's name in lower case, and the instance's key within that service.
 using place = std::pair<std::string, std::string>;
 
+enum class availability : std::uint8_t {
+  passing,
+  degraded,  ///< some instances fail or warn, but others pass or are idle
+  starting,  ///< no instance passes yet, and none has failed
+  idle,      ///< all instances sleep until a client requests the service
+  failing,   ///< the service is unavailable
+};
+inline constexpr auto availability_names =
+    std::to_array<std::string_view>({"passing", "degraded", "starting", "idle", "failing"});
+
 struct service {
   std::string name{};
   std::uint64_t index{0};
@@ -86,10 +97,13 @@ struct service {
   std::array<int, catalog::health_names.size()> by_status{};
   std::array<int, source_names.size()> by_source{};
   int idle{0};
+  int asleep{0};
   int may_fail{0};
   int wakeable{0};
 
   [[nodiscard]] int count(health status) const { return by_status.at(static_cast<std::size_t>(status)); }
+  /// Whether clients can use the service. Problems, metrics, lists and the console all show this result.
+  [[nodiscard]] services::availability availability() const;
   /// Whether this is the built-in service `consul`, whose instances are the replicas. Only Consul's clients and DNS
   /// expect to see it listed.
   [[nodiscard]] bool is_built_in() const {
@@ -112,6 +126,12 @@ struct outline {
   friend bool operator==(const outline&, const outline&) = default;
 };
 
+/// A self-registered instance that is left out of the view, because its name or id is reserved for a deployed one.
+struct hidden_instance {
+  place at;
+  services::instance instance;
+};
+
 /// The services of all sources at one moment. Copies are cheap, and any thread may read one.
 ///
 /// An *index* is a version number of some part of the view. It is local to this replica, only rises, and is never 0.
@@ -126,6 +146,7 @@ struct view {
   /// An index from each machine (`instance::machine`) to its instances. An entry is replaced whenever its instance
   /// changes.
   catalog::named_map<catalog::named_map<place>> by_machine{};
+  catalog::named_map<hidden_instance> hidden{};  ///< empty at an agent
 
   /// Finds a service by name, ignoring case. Returns null if there is none.
   [[nodiscard]] const service* find(std::string_view name) const;

@@ -2,6 +2,7 @@
 
 #include <vector>
 #include "muster/grid/deployment/observation/map_difference.hpp"
+#include "muster/grid/services/idle.hpp"
 #include "muster/grid/services/kept_programs.hpp"
 
 namespace muster::services {
@@ -16,10 +17,14 @@ bool has_other_host(const catalog::named<catalog::hosted>* before, const catalog
   return before->value.host != after->value.host;
 }
 
+std::string key_of(const place& at) { return at.first + '\n' + at.second; }
+
 }  // namespace
 
 view_builder::view_builder(std::int64_t wall_clock_ms, const config::service_settings& settings)
-    : is_exclusive_{settings.is_exclusive}, editor_{wall_clock_ms} {}
+    : editor_{wall_clock_ms} {
+  editor_.claims().reserves_names = settings.is_exclusive;
+}
 
 void view_builder::update(view_inputs next, std::int64_t wall_clock_ms) {
   now_ms_ = wall_clock_ms;
@@ -145,8 +150,9 @@ void view_builder::update_server(const std::string& id) {
       adapters.push_back(&inputs_.stored.find_deployed_adapter(adapter)->entry);
     }
     follow_reload(server->entry, known);
+    follow_exits(id, known);
     const auto agent = host_of_agent(server->entry.node);
-    for (auto& one : instances_of(server->entry, adapters, inputs_.grid, agent.get())) {
+    for (auto& one : instances_of(server->entry, adapters, inputs_.grid, agent.get(), known.has_failed)) {
       const auto& at = *known.shown.insert(place_of(one, one.id())).first;
       stale.erase(at);
       if (kept_programs::is_kept(server->entry) != kept_.contains(at)) erase(at);
@@ -172,6 +178,20 @@ void view_builder::follow_reload(const descriptor::server_entry& server, server_
                        status.condition.awaits_check && !status.condition.is_withdrawn;
 }
 
+void view_builder::follow_exits(const std::string& id, server_places& known) const {
+  const auto* reported = inputs_.grid.servers.find(id);
+  if (reported == nullptr) return;
+  const auto& status = reported->status;
+  const auto& condition = status.condition;
+  // The count shows an exit between two reports. The condition shows one from before this replica's first report.
+  const auto before = std::exchange(known.exit_count, status.ends.count).value_or(status.ends.count);
+  known.has_failed |= status.ends.count > before || has_last_run_failed(condition) ||
+                      condition.fault != node_protocol::server_fault::none;
+  const bool passes =
+      status.state == node_protocol::server_state::active && !condition.awaits_check && condition.check_failure.empty();
+  if (passes) known.has_failed = false;
+}
+
 bool view_builder::passes_on(const place& at, std::string_view node) const {
   const auto* shown = editor_.find(at);
   return shown != nullptr && shown->verdict.status == health::passing && shown->node == node;
@@ -181,7 +201,7 @@ void view_builder::replace(std::string_view key, const std::optional<instance>& 
   const auto at = after ? place_of(*after, key) : place{};
   if (const auto left = before ? place_of(*before, key) : at; left != at) {
     erase(left);
-    excluded_.erase(left);
+    editor_.hidden().erase(key_of(left));
   }
   if (after) admit(at, *std::move(after));
 }
@@ -189,10 +209,10 @@ void view_builder::replace(std::string_view key, const std::optional<instance>& 
 void view_builder::admit(const place& at, instance next) {
   const auto allowed = current().claims.check(*next.record);
   if (allowed) {
-    excluded_.erase(at);
+    editor_.hidden().erase(key_of(at));
     return put(at, std::move(next));
   }
-  if (!excluded_.contains(at)) {
+  if (current().hidden.get(key_of(at)) == nullptr) {
     events_.push_back(
         event{severity::warning, "instance_excluded"}
             .with("service", next.record->instance.name)
@@ -202,13 +222,14 @@ void view_builder::admit(const place& at, instance next) {
   }
   erase(at);
   next.history.clear();
-  excluded_.insert_or_assign(at, std::move(next));
+  editor_.hidden().put(key_of(at), {at, std::move(next)});
 }
 
 void view_builder::enforce_claims(const claims& previous) {
   if (previous.ids.is_same_as(current().claims.ids) && previous.names.is_same_as(current().claims.names)) return;
   auto doubtful = conflicts_since(previous);
-  for (const auto& [at, one] : excluded_) {
+  for (const auto& entry : current().hidden) {
+    const auto& [at, one] = entry.value;
     if (current().claims.check(*one.record)) doubtful.emplace(at, one);
   }
   for (auto& [at, one] : doubtful) admit(at, std::move(one));
@@ -253,7 +274,7 @@ std::map<place, instance> view_builder::conflicts_since(const claims& previous) 
 
 void view_builder::count_claims(const instance& one, int step) {
   editor_.claims().count_id(*one.record, step);
-  if (is_exclusive_) editor_.claims().count_names(*one.record, step);
+  if (current().claims.reserves_names) editor_.claims().count_names(*one.record, step);
 }
 
 void view_builder::put(const place& at, instance next) {
@@ -266,7 +287,7 @@ void view_builder::put(const place& at, instance next) {
   if (!editor_.put(at, next, now_ms_)) return;
   // Use the deployed instance's capitalisation of the service name. The current one may come from a registered
   // instance, which is hidden once the name is reserved.
-  if (is_exclusive_ && current().claims.names.get(at.first) == nullptr) {
+  if (current().claims.reserves_names && current().claims.names.get(at.first) == nullptr) {
     editor_.respell(at.first, next.record->instance.name);
   }
   if (before) count_claims(*before, -1);

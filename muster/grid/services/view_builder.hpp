@@ -44,8 +44,10 @@ class view_builder {
   struct server_places {
     names adapters;
     std::set<place> shown;
-    std::int32_t pid{0};       ///< the server's process id in its node's last report
-    bool is_in_reload{false};  ///< its node is reloading, so its passing instances stay passing
+    std::int32_t pid{0};                        ///< the server's process id in its node's last report
+    bool is_in_reload{false};                   ///< its node is reloading, so its passing instances stay passing
+    std::optional<std::uint32_t> exit_count{};  ///< the unexpected exits in its node's last report
+    bool has_failed{false};                     ///< it has exited unexpectedly since it last passed
   };
 
   [[nodiscard]] names take_changed_servers(const view_inputs& previous);
@@ -53,6 +55,7 @@ class view_builder {
   /// Updates `known.is_in_reload`, which keeps a server's passing instances passing while its node reloads. A reload
   /// leaves the server running, but its health is unknown until the node has reconnected and checked it again.
   void follow_reload(const descriptor::server_entry& server, server_places& known) const;
+  void follow_exits(const std::string& id, server_places& known) const;
   [[nodiscard]] bool passes_on(const place& at, std::string_view node) const;
   void update_host(std::string_view name, const catalog::hosted* before, const catalog::hosted* after);
   void update_replicas(const view_inputs& previous);
@@ -68,10 +71,8 @@ class view_builder {
   void put(const place& at, instance next);
   void erase(const place& at);
 
-  bool is_exclusive_;
   view_inputs inputs_;
   view_editor editor_;
-  std::map<place, instance> excluded_;
   /// The instances whose servers still run although the database lacks them. They reserve no names or ids.
   std::set<place> kept_;
   std::vector<event> events_;

@@ -15,6 +15,7 @@ void tally(service& whole, const instance& one, int step) {
   MUSTER_INVARIANT(whole.count(one.verdict.status) >= 0, "only an instance that was counted goes");
   whole.by_source.at(static_cast<std::size_t>(one.source)) += step;
   whole.idle += one.verdict.is_idle ? step : 0;
+  whole.asleep += one.verdict.is_asleep ? step : 0;
   whole.wakeable += one.verdict.can_wake ? step : 0;
   whole.may_fail += one.may_fail ? step : 0;
   for (const auto& tag : one.record->instance.tags) {

@@ -23,6 +23,7 @@ class view_editor {
   /// Returns the instance at `at`, or null.
   [[nodiscard]] const instance* find(const place& at) const { return view_.find(at); }
   [[nodiscard]] services::claims& claims() noexcept { return view_.claims; }
+  [[nodiscard]] catalog::named_map<hidden_instance>& hidden() noexcept { return view_.hidden; }
 
   /// Adds or replaces an instance. A status change is recorded with the time `now_ms`, except that a registered
   /// instance that is new or has no host uses its record's `since_ms`. Returns true if the instance is new, or if its

@@ -52,8 +52,9 @@ class HostDaemon(Member):
         return self
 
     def muster(self, *words, status=0, token=""):
+        """`status` is the expected exit status, or a tuple of them."""
         return run_on(self.machine, "env", "-u", "MUSTER_ADDR", f"MUSTER_TOKEN={token}", MUSTER, *words,
-                      statuses=(status,))
+                      statuses=status if isinstance(status, tuple) else (status,))
 
     @property
     def token(self):

@@ -11,6 +11,7 @@
 #include "muster/grid/front_end/api/application_change.hpp"
 #include "muster/grid/front_end/api/application_json.hpp"
 #include "muster/grid/front_end/api/call.hpp"
+#include "muster/grid/registry/hidden_instances.hpp"
 
 namespace muster::api {
 namespace {
@@ -44,6 +45,7 @@ result<valid_application> read_valid_application(const call& asked) {
   for (const auto& node : unseen) {
     warnings.push_back(fmt::format("the registry has not seen a node '{}'; its servers run once it connects", node));
   }
+  if (const auto hidden = registry::describe_hiding(*asked.state, expanded)) warnings.push_back(*hidden);
   const auto* stored = asked.state->view.state.find_application(loaded->descriptor.name);
   return valid_application{std::make_shared<const IceGrid::ApplicationDescriptor>(std::move(loaded->descriptor)),
                            std::move(expanded), std::move(warnings), stored, std::move(loaded->unknown_targets)};
@@ -92,12 +94,17 @@ json::object strategy_json(const catalog::update_strategy& strategy) {
 
 json::object summarise_application(const call& asked, const catalog::application& application) {
   const auto& info = *application.info;
+  const auto is_failing = [&](const descriptor::server_entry& server) {
+    const auto* reported = asked.state->nodes.servers.find(server.id);
+    return reported != nullptr && !problems::examine_server(*reported).empty();
+  };
   return {{"name", text(application.id())},
           {"version", catalog::versions_of(application).back().number},
           {"revision", info.revision},
           {"updated", to_time_text(info.updateTime)},
           {"updated_by", text(info.updateUser)},
           {"servers", application.owned->servers.size()},
+          {"failing_servers", std::ranges::count_if(application.owned->servers, is_failing)},
           {"strategy", strategy_json(catalog::strategy_of(application))},
           {"rollout", summarise_rollout(asked, application)}};
 }
@@ -189,7 +196,10 @@ void describe_application(const call& asked) {
 void validate_application(const call& asked) {
   const auto valid = read_valid_application(asked);
   if (!valid) return asked.refuse(valid.error());
-  asked.answer(json::object{{"name", text(valid->wanted->name)}, {"warnings", texts_json(valid->warnings)}});
+  asked.answer(
+      json::object{{"name", text(valid->wanted->name)},
+                   {"warnings", texts_json(valid->warnings)},
+                   {"hides", text_or_null(registry::describe_hiding(*asked.state, valid->expanded).value_or(""))}});
 }
 
 void diff_application(const call& asked) {

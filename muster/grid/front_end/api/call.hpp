@@ -111,6 +111,7 @@ void roll_back(const call& asked);
 // The handlers that transfer encoded descriptors and changes (change_routes.cpp).
 void list_descriptors(const call& asked);
 void get_default_templates(const call& asked);
+void check_change(const call& asked);
 void apply_change(const call& asked);
 void apply_changes(const call& asked);
 

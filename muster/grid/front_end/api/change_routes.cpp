@@ -12,6 +12,7 @@
 #include "muster/grid/front_end/api/batch_body.hpp"
 #include "muster/grid/front_end/api/call.hpp"
 #include "muster/grid/front_end/api/json_text.hpp"
+#include "muster/grid/registry/hidden_instances.hpp"
 
 namespace muster::api {
 namespace {
@@ -123,6 +124,15 @@ void get_default_templates(const call& asked) {
   const auto templates = asked.replica.administration->default_templates();
   if (!templates) return asked.refuse(templates.error().cause);
   asked.answer(json::object{{"descriptor", bytes_to_base64(descriptor::encode(*templates))}});
+}
+
+void check_change(const call& asked) {
+  const auto wanted = catalog::decode(bytes_from_base64(asked.body));
+  const auto* sync = wanted ? std::get_if<catalog::sync_application>(&*wanted) : nullptr;
+  if (sync == nullptr)
+    return asked.refuse({errc::invalid_argument, "the body is not a sync of an application in Base64"});
+  const auto hidden = registry::describe_hiding(*asked.state, descriptor::expand_application(*sync->descriptor));
+  asked.answer(json::object{{"hides", text_or_null(hidden.value_or(""))}});
 }
 
 void apply_change(const call& asked) {

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 
+#include <fmt/ranges.h>
 #include <boost/json/parse.hpp>
 
 #include "muster/grid/front_end/api/call.hpp"
+#include "muster/grid/registry/grid_problems.hpp"
 
 namespace muster::api {
 namespace {
@@ -67,22 +69,21 @@ void with_replicas(const call& asked, std::function<void(json::array)> use) {
 }
 
 json::array problems_of(const call& asked, std::string_view subject_type) {
-  std::map<std::string_view, const problems::problem*> sorted;
-  for (const auto& problem : asked.state->problems) {
-    if (subject_type.empty() || (problem.subject_type == subject_type && problem.subject == asked.name)) {
-      sorted.emplace(problem.key, &problem);
-    }
-  }
   const auto now_ms = asked.replica.wall_clock_ms();
   json::array out;
-  for (const auto& [key, problem] : sorted) {
-    out.emplace_back(json::object{
-        {"kind", to_string(problem->kind)},
-        {"subject", text(problem->subject)},
-        {"subject_type", problem->subject_type},
-        {"since", to_time_text(problem->since_ms)},
-        {"age_s", std::max<std::int64_t>(now_ms - problem->since_ms, 0) / 1000},
-        {"message", text(asked.sees_secrets ? problem->message : problems::without_secrets(problem->message))}});
+  for (const auto& [problem, replicas, is_found_here] : registry::grid_problems_of(*asked.state)) {
+    if (!subject_type.empty() && (problem.subject_type != subject_type || problem.subject != asked.name)) continue;
+    std::string message{asked.sees_secrets ? problem.message : problems::without_secrets(problem.message)};
+    if (!is_found_here && problem.subject_type != "replica") {
+      message += fmt::format(" (reported by replica '{}')", fmt::join(replicas, "', '"));
+    }
+    out.emplace_back(json::object{{"kind", text(problem.kind)},
+                                  {"subject", text(problem.subject)},
+                                  {"subject_type", text(problem.subject_type)},
+                                  {"since", to_time_text(problem.since_ms)},
+                                  {"age_s", std::max<std::int64_t>(now_ms - problem.since_ms, 0) / 1000},
+                                  {"message", text(message)},
+                                  {"replicas", texts_json(replicas)}});
   }
   return out;
 }
@@ -196,7 +197,7 @@ void list_sessions(const call& asked) {
     if (!sessions.check_lock(session::session_id{})) {
       for (const auto& info : all) holder = sessions.check_lock(info.id) ? info.id : holder;
     }
-    answer_on_front_end(asked, [all, holder, now = sessions.strand().now()] {
+    answer_on_front_end(asked, [all, holder, now = sessions.now()] {
       json::array out;
       for (const auto& info : all) {
         out.emplace_back(json::object{{"id", info.id.value()},

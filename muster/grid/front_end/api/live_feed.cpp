@@ -111,13 +111,14 @@ json::object live_feed::take_differences(json::array replicas) {
   const auto edit = [&](std::string_view name) { return collection_editor{name, picture_, differences}; };
 
   edit("replicas").replace_all(std::move(replicas), {"name"});
-  if (!before->problems.is_same_as(shown_->problems)) {
+  // The replicas' reports hold their problems, and the master's also says which rollouts are running.
+  const bool has_news = !before->problems.is_same_as(shown_->problems) || before->replicas != shown_->replicas ||
+                        before->master_name != shown_->master_name;
+  if (has_news) {
     edit("problems").replace_all(problems_of(view), {"kind", "subject_type", "subject"});
   }
   const bool has_new_applications = !before->view.state.applications().is_same_as(stored.applications());
-  // Also refresh the applications if the replicas have changed, because the master's entry says which rollouts are
-  // running.
-  if (has_new_applications || before->replicas != shown_->replicas || before->master_name != shown_->master_name) {
+  if (has_new_applications || has_news) {
     edit("applications").replace_all(applications_of(view), {"name"});
   }
 

@@ -129,6 +129,7 @@ constexpr auto routes = std::to_array<route>({
      {right::admin, route_kind::change, release_with::changes_over_http},
      apply_change,
      sync_parameters},
+    {"POST", "/api/v1/changes/check", for_admins, check_change},
     {"POST", "/api/v1/changes/batch", for_backups, apply_changes},
     {"GET", "/api/v1/groups", for_readers, list_groups, {"after", "limit"}},
     {"GET", "/api/v1/groups/*", for_readers, describe_group},

@@ -135,7 +135,7 @@ json::object summarise_server(const call& asked, const descriptor::server_entry&
                    {"uptime_s", nullptr},      {"restarts", nullptr},       {"last_failure", nullptr},
                    {"check_failure", nullptr}, {"started_at", nullptr},     {"withdrawn", false}};
   out["activation"] = text(server.server->activation.empty() ? "manual" : server.server->activation);
-  for (const char* key : {"warning", "memory_bytes", "cpu_s", "crashes"}) out[key] = nullptr;
+  for (const char* key : {"warning", "memory_bytes", "cpu_s", "crashes", "failing"}) out[key] = nullptr;
   const auto* reported = asked.state->nodes.servers.find(server.id);
   if (reported == nullptr) return out;
   const auto& status = reported->status;
@@ -149,6 +149,7 @@ json::object summarise_server(const call& asked, const descriptor::server_entry&
   }
   out["restarts"] = std::max(condition.starts, 1U) - 1;
   out["crashes"] = status.ends.count;
+  out["failing"] = !problems::examine_server(*reported).empty();
   if (const auto* usage = asked.state->nodes.usage_of(*reported)) {
     out["memory_bytes"] = usage->memory_bytes;
     out["cpu_s"] = static_cast<double>(usage->processor_ms) / 1000;

@@ -11,7 +11,6 @@
 #include "muster/base/named_ports.hpp"
 #include "muster/grid/catalog/registration_rules.hpp"
 #include "muster/grid/front_end/api/call.hpp"
-#include "muster/grid/services/idle.hpp"
 
 namespace muster::api {
 namespace {
@@ -50,7 +49,7 @@ json::object describe_instance(const services::instance& one) {
           {"ports", json::value_from(ports_of(one.record->instance))},
           {"health", to_string(one.verdict.status)},
           {"idle", one.verdict.is_idle},
-          {"starting", services::is_starting(one)},
+          {"starting", one.verdict.is_idle && !one.verdict.is_asleep},
           {"reason", text_or_null(one.verdict.reason)},
           {"since", to_time_text(one.history.back().time_ms)},
           {"node", text_or_null(one.node)},
@@ -61,11 +60,22 @@ json::object describe_instance(const services::instance& one) {
           {"history", std::move(history)}};
 }
 
-int count_starting(const services::service& service) {
-  if (service.idle == 0) return 0;
-  int count = 0;
-  for (const auto& one : service.instances) count += services::is_starting(one.value) ? 1 : 0;
-  return count;
+json::array hidden_instances_of(const services::view& view, std::string_view service) {
+  std::map<std::string_view, json::object> sorted;
+  for (const auto& entry : view.hidden) {
+    const auto& [at, one] = entry.value;
+    const auto allowed = view.claims.check(*one.record);
+    if (at.first != in_lower_case(service) || allowed) continue;
+    sorted[entry.name] = {{"id", one.id()},
+                          {"address", text_or_null(one.address())},
+                          {"port", one.port()},
+                          {"health", to_string(one.verdict.status)},
+                          {"node", text_or_null(one.node)},
+                          {"reason", allowed.error().message}};
+  }
+  json::array out;
+  for (auto& [key, one] : sorted) out.emplace_back(std::move(one));
+  return out;
 }
 
 json::array summarise_services(const services::view& view, const std::vector<std::string>& tags) {
@@ -103,17 +113,13 @@ json::object summarise_service(const services::service& service) {
   for (std::size_t i = 0; i < service.by_source.size(); ++i) {
     if (service.by_source.at(i) != 0) sources.emplace_back(services::source_names.at(i));
   }
-  const auto passing = service.count(health::passing);
-  const auto critical = service.count(health::critical) - service.idle;
-  const auto* state = passing != 0 ? "passing" : "idle";
-  if (critical + service.count(health::warning) != 0) state = passing + service.idle != 0 ? "degraded" : "failing";
   return {{"name", service.name},
-          {"state", state},
-          {"passing", passing},
+          {"state", services::availability_names.at(static_cast<std::size_t>(service.availability()))},
+          {"passing", service.count(health::passing)},
           {"warning", service.count(health::warning)},
-          {"critical", critical},
+          {"critical", service.count(health::critical) - service.idle},
           {"idle", service.idle},
-          {"starting", count_starting(service)},
+          {"starting", service.idle - service.asleep},
           {"sources", std::move(sources)},
           {"tags", json::value_from(service.sorted_tags())},
           {"index", service.index}};
@@ -147,9 +153,13 @@ response list_stale_services(const services::view& known, std::string_view targe
 }
 
 void describe_service(const call& asked) {
+  auto hidden = hidden_instances_of(asked.state->services, asked.name);
+  const services::service only_hidden{.name = asked.name};
   const auto* service = asked.state->services.find(asked.name);
+  if (service == nullptr && !hidden.empty()) service = &only_hidden;
   if (service == nullptr) return asked.refuse({errc::not_found, fmt::format("there is no service '{}'", asked.name)});
   auto out = summarise_service(*service);
+  out["hidden"] = std::move(hidden);
   auto& instances = out["instances"].emplace_array();
   for (const auto* one : service->sorted()) instances.emplace_back(describe_instance(*one));
   asked.answer(std::move(out));

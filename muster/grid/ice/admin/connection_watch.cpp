@@ -91,7 +91,7 @@ bool connection_watch::renew(const Ice::ConnectionPtr& connection) {
     const std::lock_guard lock{mutex_};
     const auto found = connections_.find(connection);
     if (found == connections_.end()) return false;
-    const auto now = sessions_.strand().now();
+    const auto now = sessions_.now();
     if (now < found->second.next_renewal) return false;
     // Skip further renewals for up to `timeout_ / 8`. The client still gets its full `timeout_`, because a session
     // expires only 1.5 times `timeout_` after its last renewal.

@@ -108,7 +108,9 @@ TEST(wire, version_4_adds_draining_and_appends_conditions_to_a_report) {
                                decode_to_node);
   expect_golden_bytes<to_replica>("nodes-4", {{"reload_notice", reload_notice{}}}, decode_to_replica);
   const server_condition condition{1, 2, server_fault::keeps_crashing, {3, "c", "o"}, "i", "k"};
-  const report sent{{{.id = "s", .condition = condition}}, node_condition{{"v", "d", "c"}, /*is_drained=*/true}};
+  const report sent{
+      {{.id = "s", .condition = condition}},
+      node_condition{{"v", {disk_fault::filling, "d"}, {certificate_fault::expiring, "c"}}, /*is_drained=*/true}};
   EXPECT_EQ(encode(sent), tests::golden("nodes-4")["report"]);
   const auto received = std::get<report>(decode_to_replica(encode(sent)).value());
   EXPECT_EQ(received.servers, sent.servers);

@@ -19,6 +19,10 @@ namespace muster::node_protocol {
 [[nodiscard]] std::string empty_replica_text(std::string_view replica);
 [[nodiscard]] bool says_replica_is_empty(std::string_view text);
 
+/// The reason that a replica gives its agents for an instance that sleeps until a client requests it.
+inline constexpr std::string_view on_demand_reason = "its server starts on demand";
+[[nodiscard]] inline bool says_instance_sleeps(std::string_view reason) { return reason == on_demand_reason; }
+
 /// Whether a replica has rejected a request because it does not know the route or a parameter.
 [[nodiscard]] bool says_route_is_unknown(std::string_view text);
 /// Recognizes the rejection of a second bootstrap by release 0.7.0, which has no code for it.

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -95,6 +96,7 @@ struct shared_state {
 
   // This replica's knowledge of the other replicas:
   replication::replica_set replica_set;
+  std::set<std::string> last_choices;  ///< see `replica::set_last_choices`
   contact_book contacts{options.locators};
   emptiness_check emptiness{options, contacts};
   std::optional<conditions::higher_term_seen> higher_term;

@@ -73,6 +73,19 @@ bool election::has_stranded_quorum(instant now) const {
          std::cmp_greater_equal(std::ranges::count(*others, phase::searching, &self_description::phase), needed);
 }
 
+bool election::yields_to_other_slave(instant now) {
+  const auto& record = arbiter_.record();
+  const auto& own_name = shared_.options.name;
+  const auto is_better = [this](const listed_replica& slave) { return !shared_.last_choices.contains(slave.name); };
+  if (!shared_.last_choices.contains(own_name) || !record || record->holder.name == own_name ||
+      std::ranges::none_of(record->slaves, is_better)) {
+    return false;
+  }
+  could_claim_since_ = could_claim_since_.value_or(now);
+  // The other slave may have to wait until the record expires, and then test the arbiter.
+  return now < *could_claim_since_ + 2 * shared_.options.takeover_timeout;
+}
+
 void election::consider_claim(instant now) {
   const auto* const promotion = shared_.operation.get<operations::promotion>();
   const bool is_automatic = promotion == nullptr;
@@ -111,11 +124,12 @@ void election::consider_claim(instant now) {
                               .awaits_lookup = awaits_lookup},
                              shared_.random);
   if (is_automatic) arbiter_.set_obstacle(verdict ? std::nullopt : std::optional{verdict.error()});
+  if (!verdict || !*verdict) could_claim_since_.reset();
   if (!verdict) {
     return fail_promotion(
         {errc::conflict, fmt::format("'{}' stays a slave: {}", shared_.options.name, verdict.error().message)});
   }
-  if (!*verdict) return;
+  if (!*verdict || (is_automatic && yields_to_other_slave(now))) return;
   const bool hears_master =
       follower_.master_peer() && shared_.memory.last_contact > now - 2 * shared_.options.heartbeat_interval;
   if (hears_master && is_automatic && !is_probe_unanswered) {

@@ -39,6 +39,8 @@ class election {
   void detect_disk_rollback();
   void consider_claim(instant now);
   [[nodiscard]] bool has_stranded_quorum(instant now) const;
+  /// Whether this replica is a last choice, and a better slave has not had time to take over yet.
+  [[nodiscard]] bool yields_to_other_slave(instant now);
   void fail_promotion(error cause);
 
   shared_state& shared_;
@@ -53,6 +55,7 @@ class election {
   partition_detector partition_{shared_.options};
   bool is_partitioned_{false};
   instant last_followed_at_{};
+  std::optional<instant> could_claim_since_;
 
   // What this replica knew when it last began to read the arbiter's record. The record is checked against these values,
   // because the current ones may legitimately be newer than the arbiter's answer.

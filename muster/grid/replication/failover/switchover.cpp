@@ -33,12 +33,13 @@ std::optional<std::string> switchover_runner::slave_with_room() const {
   const auto& record = arbiter_.record();
   if (!record || record->is_paused) return std::nullopt;
   const auto& options = shared_.options;
-  // Prefer slaves with free space. Among them, go round-robin by name, starting after this master, so that every
-  // replica gets its turn if several disks are full.
-  std::optional<std::tuple<bool, bool, std::string>> best;
+  // Prefer slaves that others can call, and then those with free space. Among them, go round-robin by name, starting
+  // after this master, so that every replica gets its turn if several disks are full.
+  std::optional<std::tuple<bool, bool, bool, std::string>> best;
   for (const auto& replica : shared_.replica_set.replicas) {
     if (std::ranges::count(record->slaves, replica.name, &listed_replica::name) == 0) continue;
-    const std::tuple rank{options.is_short_of_room && options.is_short_of_room(replica.endpoints),
+    const std::tuple rank{shared_.last_choices.contains(replica.name),
+                          options.is_short_of_room && options.is_short_of_room(replica.endpoints),
                           replica.name < options.name, replica.name};
     if (replica.name != options.name && (!best || rank < *best)) best = rank;
   }

@@ -48,8 +48,8 @@ result<void> contact_book::check_not_forwarded() const {
   return fail(
       errc::conflict,
       "`{}` leads to a server agent that does not have that address, so further servers may be behind it; list "
-      "each server agent's own address in --join, give each one behind NAT its public address with --advertise, "
-      "or run `muster bootstrap --force` on exactly one server agent",
+      "each server agent's own address in --join, and give each one behind NAT its public address with --advertise; "
+      "only if that address is a load balancer, run `muster bootstrap --force` on exactly one server agent",
       found->peer);
 }
 

@@ -192,7 +192,8 @@ TEST(an_empty_grid, at_a_forgotten_servers_address_is_invited_only_if_it_has_tha
 }
 
 TEST(an_empty_server, answers_one_candidate_for_a_bootstrap_at_a_time) {
-  const options settings{.can_bootstrap = true};
+  options settings;
+  settings.can_bootstrap = true;
   const contact_book contacts{{"z"}};
   emptiness_check check{settings, contacts};
   const auto server = [](const std::string& name, role as, phase in) {

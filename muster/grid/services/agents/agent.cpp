@@ -192,7 +192,9 @@ void agent::send(std::vector<link_id> links, const from_agent& message) {
 
 void agent::handle_edit(ticket caller, catalog::service_edit edit, std::int64_t wall_clock_ms, instant now) {
   if (const auto* added = std::get_if<catalog::register_instance>(&edit)) {
-    if (auto is_free = mirror_.view().claims.check(added->wanted); !is_free) {
+    auto as_listed = added->wanted;
+    as_listed.caller = local_.shown().host->address;
+    if (auto is_free = mirror_.view().claims.check(as_listed); !is_free) {
       ready_.answers.emplace_back(caller, std::move(is_free));
       return;
     }

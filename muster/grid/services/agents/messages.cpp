@@ -3,17 +3,34 @@
 #include <utility>
 #include "muster/base/prng.hpp"
 #include "muster/grid/catalog/service_format.hpp"
+#include "muster/grid/node/protocol/peer_texts.hpp"
 
 namespace muster::agents {
 namespace {
 
-struct agent_writer : catalog::basic_service_writer<agent_writer> {};
+struct agent_writer : catalog::basic_service_writer<agent_writer> {
+  using basic_service_writer::put;
+
+  void put(const services::verdict& judged) {
+    put(judged.status);
+    put(judged.reason);
+    put(judged.is_idle);
+    put(judged.can_wake);
+  }
+};
 
 struct agent_reader : catalog::basic_service_reader<agent_reader> {
   using basic_service_reader::basic_service_reader;
   using basic_service_reader::get;
 
   void get(services::source& source) { source = get_enum(in_, services::source::replicas); }
+  void get(services::verdict& judged) {
+    get(judged.status);
+    get(judged.reason);
+    get(judged.is_idle);
+    get(judged.can_wake);
+    judged.is_asleep = judged.is_idle && node_protocol::says_instance_sleeps(judged.reason);
+  }
   void get(hearing& heard) { heard = get_enum(in_, hearing::heard); }
   void get(topic_update& update) {
     get<topic_update>(update);

@@ -36,7 +36,7 @@ void own_instances::show_registered(const catalog::hosted* before) {
     const auto at = next ? place_of(*next, next->id()) : services::place{};
     if (old_one && place_of(*old_one, old_one->id()) != at) editor_.erase(place_of(*old_one, old_one->id()));
     if (!next) return;
-    // Hide an instance whose name is reserved for a deployed service, as the replicas do.
+    // Hide an instance whose name or id is reserved for a deployed service, as the replicas do.
     if (!editor_.current().claims.check(*next->record)) return editor_.erase(at);
     editor_.put(at, *std::move(next), no_time);
   });
@@ -44,9 +44,16 @@ void own_instances::show_registered(const catalog::hosted* before) {
 
 void own_instances::handle_told(const services::place& at, services::instance told) {
   missing_.erase(at);
-  if (told.source != services::source::registered) {
-    show_told(at, told_.insert_or_assign(at, std::move(told)).first->second);
-  }
+  if (told.source == services::source::registered) return;
+  count_claim(told, 1);
+  if (const auto before = told_.find(at); before != told_.end()) count_claim(before->second, -1);
+  show_told(at, told_.insert_or_assign(at, std::move(told)).first->second);
+}
+
+void own_instances::count_claim(const services::instance& told, int step) {
+  if (told.server.empty()) return;
+  editor_.claims().count_id(*told.record, step);
+  if (own_.instances.get(told.id()) != nullptr) handle_claims();
 }
 
 void own_instances::handle_untold(const services::place& at) {
@@ -54,6 +61,7 @@ void own_instances::handle_untold(const services::place& at) {
   const auto entry = told_.extract(at);
   if (!entry) return;
   editor_.erase(at);
+  count_claim(entry.mapped(), -1);
   forget_if_gone(entry.mapped().server);
 }
 

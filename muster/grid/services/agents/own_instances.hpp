@@ -37,6 +37,8 @@ class own_instances {
  private:
   void show_registered(const catalog::hosted* before);
   void forget_if_gone(const std::string& server);
+  /// Reserves the id of a deployed instance, as the replicas do. `step` is 1 or -1.
+  void count_claim(const services::instance& told, int step);
   void show_told(const services::place& at, const services::instance& told);
 
   services::view_editor& editor_;

@@ -86,7 +86,7 @@ bool tunnel::advance(call& open, instant now) {
     deadline_ = std::min(deadline_, end);
     return true;
   }
-  ready_.answers.emplace_back(id, fail(errc::unavailable, "this agent reaches no replica; its log says why"));
+  ready_.answers.emplace_back(id, fail(errc::unavailable, "this agent reaches no replica; `muster status` says why"));
   return false;
 }
 

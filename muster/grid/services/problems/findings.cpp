@@ -115,6 +115,12 @@ findings examine_replica(const replica_view& replica, own_address observer) {
                                              shell_word(replica.undecided_tail)));
   }
   if (replica.presence == replica_presence::behind) add(kind::slave_behind, "is still catching up with the master");
+  if (!replica.tried_by.empty()) {
+    add(kind::replica_unreachable,
+        fmt::format("cannot be called at {} by replica '{}'; it is the last choice as the next master until you "
+                    "correct its firewall or its published address",
+                    replica.unreachable_at, fmt::join(replica.tried_by, "' and '")));
+  }
   if (replica.presence == replica_presence::missing && observer == own_address::lost) {
     add(kind::slave_missing, fmt::format("is not connected, {}", lost_address_cause));
   } else if (replica.presence == replica_presence::missing && replica.is_full) {
@@ -297,7 +303,7 @@ findings examine_group(const catalog::replica_group& group, const catalog::state
 
 findings examine_service(const services::service& service, const catalog::state& stored,
                          const deployment::grid_state& grid) {
-  if (service.count(catalog::health::passing) + service.idle + service.may_fail != 0) return {};
+  if (service.availability() != services::availability::failing || service.may_fail != 0) return {};
   for (const auto& entry : service.instances) {
     const auto& example = entry.value;
     if (is_meant_to_be_stopped(example.server, stored, grid)) continue;

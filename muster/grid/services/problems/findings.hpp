@@ -1,6 +1,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -34,6 +35,8 @@ struct replica_view {
   bool may_have_been_replaced{false};  ///< this master has restarted, and no slave has followed it since
   std::string lost_address{};          ///< an address that the machine no longer has; set only for the local replica
   bool is_full{false};                 ///< this slave's disk or database is full
+  std::string unreachable_at{};        ///< the addresses at which the replicas in `tried_by` cannot call this one
+  std::set<std::string> tried_by{};
 };
 
 /// Whether the machine of the replica that reports the problems still has its IP address. If not, the replica cannot

@@ -20,6 +20,7 @@ enum class kind : std::uint8_t {
   changes_set_aside,
   slave_missing,
   slave_behind,
+  replica_unreachable,
   application_invalid,
   rollout_interrupted,
   node_down,
@@ -45,15 +46,37 @@ enum class kind : std::uint8_t {
   icegrid_move,
 };
 
-inline constexpr auto kind_names = std::to_array<std::string_view>(
-    {"no_master",           "replica_in_trouble",  "replica_refused",      "data_differs",
-     "changes_set_aside",   "slave_missing",       "slave_behind",         "application_invalid",
-     "rollout_interrupted", "node_down",           "node_never_connected", "agent_missing",
-     "address_lost",        "other_grid",          "name_conflict",        "servers_kept",
-     "disk_failing",        "disk_filling",        "certificate_unusable", "certificate_expiring",
-     "revocation_missing",  "reload_refused",      "installation_failed",  "server_start_failed",
-     "server_crashing",     "server_check_failed", "group_unavailable",    "removal_paused",
-     "service_unavailable", "icegrid_move"});
+inline constexpr auto kind_names = std::to_array<std::string_view>({"no_master",
+                                                                    "replica_in_trouble",
+                                                                    "replica_refused",
+                                                                    "data_differs",
+                                                                    "changes_set_aside",
+                                                                    "slave_missing",
+                                                                    "slave_behind",
+                                                                    "replica_unreachable",
+                                                                    "application_invalid",
+                                                                    "rollout_interrupted",
+                                                                    "node_down",
+                                                                    "node_never_connected",
+                                                                    "agent_missing",
+                                                                    "address_lost",
+                                                                    "other_grid",
+                                                                    "name_conflict",
+                                                                    "servers_kept",
+                                                                    "disk_failing",
+                                                                    "disk_filling",
+                                                                    "certificate_unusable",
+                                                                    "certificate_expiring",
+                                                                    "revocation_missing",
+                                                                    "reload_refused",
+                                                                    "installation_failed",
+                                                                    "server_start_failed",
+                                                                    "server_crashing",
+                                                                    "server_check_failed",
+                                                                    "group_unavailable",
+                                                                    "removal_paused",
+                                                                    "service_unavailable",
+                                                                    "icegrid_move"});
 static_assert(kind_names.size() == static_cast<std::size_t>(kind::icegrid_move) + 1);
 
 [[nodiscard]] constexpr std::string_view to_string(kind value) {
@@ -76,7 +99,7 @@ struct problem final : catalog::counted<problem> {
         subject{in_subject},
         message{std::move(found.message)},
         since_ms{in_since_ms} {}
-  [[nodiscard]] static char letter_of(problems::kind which) { return static_cast<char>('a' + static_cast<int>(which)); }
+  [[nodiscard]] static char letter_of(problems::kind which) { return static_cast<char>('A' + static_cast<int>(which)); }
   [[nodiscard]] static std::string key_of(problems::kind which, std::string_view type, std::string_view name) {
     return letter_of(which) + std::string{type} + '/' + std::string{name};
   }
@@ -91,5 +114,17 @@ struct problem final : catalog::counted<problem> {
 };
 
 using problem_map = catalog::persistent_map<catalog::by_id<problem>>;
+
+/// A problem in a replica's report. The order of the members is the wire format. The kind travels by name, so that a
+/// replica can show the problems of a later release.
+struct reported_problem {
+  std::string kind{};
+  std::string subject_type{};
+  std::string subject{};
+  std::string message{};
+  std::int64_t since_ms{0};
+
+  friend bool operator==(const reported_problem&, const reported_problem&) = default;
+};
 
 }  // namespace muster::problems

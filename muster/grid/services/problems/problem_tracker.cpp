@@ -185,7 +185,7 @@ void problem_tracker::set_findings(std::string_view subject_type, std::string_vi
 
 void problem_tracker::log(severity level, std::string_view name, const problem& changed) {
   // Replication problems and invalid applications have log events of their own.
-  if (changed.kind <= kind::application_invalid) return;
+  if (changed.kind <= kind::application_invalid && changed.kind != kind::replica_unreachable) return;
   auto& entry =
       events_.emplace_back(level, name).with("kind", to_string(changed.kind)).with("subject", changed.subject);
   if (level == severity::warning) entry.with("message", changed.message);

@@ -1,0 +1,44 @@
+#include "muster/grid/services/problems/problem_selection.hpp"
+
+#include "muster/base/utf8.hpp"
+#include "muster/grid/services/problems/redaction.hpp"
+
+namespace muster::problems {
+namespace {
+
+std::string shortened(std::string_view text) {
+  if (text.size() <= problem_selection::text_bytes_max) return std::string{text};
+  const auto start = text.substr(0, problem_selection::text_bytes_max - 3);
+  return std::string{start.substr(0, utf8_prefix_length(start))} + "...";
+}
+
+}  // namespace
+
+void problem_selection::update(const problem_map& found, instant now) {
+  std::erase_if(selected_, [&](const auto& entry) { return found.find(entry.first) == nullptr; });
+  if (now >= due_at_) {
+    due_at_ = instant_never;
+    std::map<std::string_view, const problem*> lasting;
+    for (const auto& one : found) {
+      if (candidates_.find(one.key) != nullptr) lasting.emplace(one.key, &one);
+      if (lasting.size() > problems_max) lasting.erase(std::prev(lasting.end()));
+    }
+    selected_.clear();
+    for (const auto& [key, one] : lasting) {
+      selected_[one->key] = {std::string{to_string(one->kind)}, std::string{one->subject_type}, shortened(one->subject),
+                             shortened(without_secrets(one->message)), one->since_ms};
+    }
+  }
+  if (due_at_ != instant_never || found.is_same_as(candidates_)) return;
+  candidates_ = found;
+  due_at_ = now + interval;
+}
+
+std::vector<reported_problem> problem_selection::selected() const {
+  std::vector<reported_problem> out;
+  out.reserve(selected_.size());
+  for (const auto& [key, one] : selected_) out.push_back(one);
+  return out;
+}
+
+}  // namespace muster::problems
