@@ -79,8 +79,9 @@ result<configuration> load_configuration(property_arguments arguments) {
 /// - The database has data but records no instance name, because an earlier version of Muster wrote it.
 result<bool> takes_instance_name_from_locator(const config::property_map& properties,
                                               const config::start_options& start) {
-  if (start.initialise_from_replica || config::value_of(properties, "Muster.Registry.FirstRole") == "slave")
+  if (start.initialise_from_replica || config::value_of(properties, "Muster.Registry.FirstRole") == "slave") {
     return true;
+  }
   const std::filesystem::path path = config::value_of(properties, "IceGrid.Registry.LMDB.Path");
   // Resolve a relative path against / if the daemon will change to that directory before it opens the database.
   const auto database = os::measure_database(start.changes_directory ? "/" / path : path);

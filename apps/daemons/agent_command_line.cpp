@@ -81,8 +81,9 @@ result<void> check_combination(const agent_command_line& line) {
   if (given.is_dev && !(given.join.empty() && given.etcd.empty() && given.data.empty() && given.tls.empty())) {
     return refuse("--dev runs alone and keeps nothing, so it takes no --join, --etcd, --data or --tls; use --server");
   }
-  if (given.is_dev && !given.advertise.empty())
+  if (given.is_dev && !given.advertise.empty()) {
     return refuse("--dev listens only on loopback, so it takes no --advertise");
+  }
   if (!given.is_dev && !given.is_server && given.join.empty()) {
     return refuse("give --dev to try Muster, --server to create a grid, or --join with the address of a server agent");
   }

@@ -28,8 +28,13 @@ result<void> check_own_host(const configured_host& own, const config::property_m
     if (!network.has_carrier || !network.external.empty()) return {};
     return fail(errc::unavailable, "{}: this machine has no address to publish to other machines", own.setting);
   }
-  const auto addresses = os::addresses_of(own.host);
+  const auto found = os::resolve_host(own.host);
+  const auto addresses = found.usable();
   if (!addresses) return fail(errc::unavailable, "{}: {}", own.setting, addresses.error().message);
+  // Ice resolves the names of its endpoints itself, so their last addresses do not help.
+  if (own.needs == host_need::all_addresses && found.is_remembered()) {
+    return fail(errc::unavailable, "{}: the name servers have not confirmed the host name '{}'", own.setting, own.host);
+  }
   if (own.needs == host_need::one_address && std::ranges::any_of(*addresses, os::may_be_own_address)) return {};
   for (const auto& address : *addresses) {
     const auto* family = address.find(':') == std::string::npos ? "Ice.IPv4" : "Ice.IPv6";

@@ -57,8 +57,9 @@ void join_guard::handle_lookup_ended(const std::string& host, instant now) {
   state_.with([&](state& known) {
     // After a slow lookup, the node's first call to that seed is only now on its way, so give the seed time to answer.
     const auto ended = known.lookups.extract(host);
-    if (ended && now - ended.mapped() >= first_handshakes_time)
+    if (ended && now - ended.mapped() >= first_handshakes_time) {
       known.first_handshakes_end = now + first_handshakes_time;
+    }
   });
 }
 

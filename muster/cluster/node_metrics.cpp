@@ -57,8 +57,9 @@ std::string node::metrics() const {
   const auto current = state();
   metrics_text out;
   write_members(out, *members());
-  if (current->join_guard && current->join_guard->uses_tls())
+  if (current->join_guard && current->join_guard->uses_tls()) {
     write_certificate(out, current->join_guard->own_certificate());
+  }
   const auto guests = current->gateway ? current->gateway->figures() : guests::gateway_figures{};
   out.begin("guests", "The guests that are connected to this member.").sample({}, guests.connected);
   out.begin("guests_max", "How many guests may be connected to this member.").sample({}, guests.limit);

@@ -1,4 +1,4 @@
-"""A real Prometheus with the shipped rules watches a cluster or an agent. Each minute of the rules lasts a second here."""
+"""A real Prometheus with the shipped rules watches Muster. Each minute of the rules lasts a second here."""
 
 import json
 import re
@@ -52,7 +52,8 @@ class AlertsTest(InstalledTest):
         self.write("prometheus.yml", json.dumps({
             "global": {"scrape_interval": "1s", "evaluation_interval": "1s"}, "rule_files": ["alerts.yml"],
             "scrape_configs": [{"job_name": "shop", "static_configs": [{"targets": self.targets}]}]}))
-        prometheus = self.enterContext(Program("prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=tsdb",
+        prometheus = self.enterContext(Program("prometheus", "--config.file=prometheus.yml",
+                                               f"--storage.tsdb.path={self.id()}",
                                                f"--web.listen-address={self.address}", cwd=self.folder))
         prometheus.wait_line("Server is ready", in_errors=True)
 

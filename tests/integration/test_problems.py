@@ -43,6 +43,16 @@ class ProblemTest(OperatorTest):
         self.admin.removeApplication("app")
         self.wait_problems()
 
+    def test_a_group_whose_only_member_has_crashed_is_unavailable_until_it_serves_again(self):
+        self.start_grid()
+        self.deploy(member("a"), groups=[group()])
+        self.admin.startServer("a")
+        wait_until(lambda: self.column("uptime_s", "servers", "list")[0] >= 2, "it has started for good")
+        os.kill(self.admin.getServerPid("a"), signal.SIGKILL)
+        self.assertIn("'a' has failed", self.wait_problems("group_unavailable group")["group_unavailable group"])
+        self.assertEqual(self.ask("group"), "a")
+        self.wait_problems()
+
     def test_a_server_that_is_killed_again_and_again_keeps_crashing(self):
         self.start_grid()
         self.deploy(server("a", activation="manual"))

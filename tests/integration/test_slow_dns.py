@@ -68,6 +68,16 @@ class GridTest(HostsTest):
             replica.start()
         replicas[0].wait_log("event=slave_active")
 
+    def test_a_registry_does_not_exit_if_ice_needs_a_name_that_is_only_remembered(self):
+        master, = self.start_replicas("Master")
+        master.stop()
+        self.dns.is_failing = True
+        two_endpoints = f"{master.endpoint(4062)}:{master.endpoint(4072)}"
+        master.start(wait=False, **{"IceGrid.Registry.Server.Endpoints": two_endpoints})
+        master.wait_log("waiting up to 2 minutes")
+        self.dns.is_failing = False
+        master.wait_serving()
+
     def test_agents_restart_and_switch_over_without_dns(self):
         first, second, third = servers = self.start_servers()
         self.bootstrap(*servers)

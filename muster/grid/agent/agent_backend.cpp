@@ -49,7 +49,7 @@ result<std::optional<api::principal>> agent_backend::find_token(std::string_view
   const auto facts = agent_.current()->facts;
   if (!facts) {
     return fail(errc::unavailable,
-                "this agent has reached no replica, so it cannot verify tokens yet; `muster status` says why");
+                "this agent has reached no replica, so it cannot verify tokens yet; see the agent's log");
   }
   return front_end::owner_of_token(facts->tokens, token);
 }

@@ -98,8 +98,9 @@ result<void> admit_change(catalog::change& change, const published_state& state,
   }
   const auto all_run = [&](catalog::release needed) { return replicas.check_all_run(needed, state); };
   if (deploys(change) && !all_run(catalog::release_with::strategies)) catalog::omit_strategy(change);
-  if (auto understood = all_run(catalog::version_needed_for(change)); !understood || !deploys(change))
+  if (auto understood = all_run(catalog::version_needed_for(change)); !understood || !deploys(change)) {
     return understood;
+  }
   auto all_are_new = all_run(catalog::release_with::extended_descriptors);
   if (!all_are_new && deploys_what_0_2_refuses(change, state.view.state)) return all_are_new;
   for (const auto& feature : deployment::server_features) {

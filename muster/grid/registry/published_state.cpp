@@ -1,13 +1,23 @@
 #include "muster/grid/registry/published_state.hpp"
 
+#include <algorithm>
+#include <map>
+
 #include "muster/grid/catalog/release.hpp"
 
 namespace muster::registry {
 
-std::set<std::string> replica_list::unreachable() const {
+std::set<std::string> replica_list::last_choices() const {
+  std::multimap<std::ptrdiff_t, std::string> by_failures;
+  for (const auto& one : replicas) {
+    const auto has_failed = [&](const replica_report& caller) {
+      return caller.unreachable.contains(one.published.name);
+    };
+    if (!one.published.is_master) by_failures.emplace(std::ranges::count_if(replicas, has_failed), one.published.name);
+  }
   std::set<std::string> out;
-  for (const auto& caller : replicas) {
-    for (const auto& [name, address] : caller.unreachable) out.insert(name);
+  for (const auto& [failures, name] : by_failures) {
+    if (failures > by_failures.begin()->first) out.insert(name);
   }
   return out;
 }

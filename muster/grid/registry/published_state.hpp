@@ -49,8 +49,8 @@ struct replica_list {
     }
     return nullptr;
   }
-  /// The names of the replicas that one of the others cannot call.
-  [[nodiscard]] std::set<std::string> unreachable() const;
+  /// The names of the slaves that fewer replicas can call than can call the best slave.
+  [[nodiscard]] std::set<std::string> last_choices() const;
 };
 
 /// The state of this replica at one instant, for the threads that read it. It is immutable: each commit and each change

@@ -68,5 +68,16 @@ TEST_F(a_replica_directory, names_the_address_and_the_callers_of_an_unreachable_
   EXPECT_THAT(examine_replica(views.back()).at(0).message, HasSubstr("at 10.0.0.3:4063 by replica 'b'"));
 }
 
+TEST_F(a_replica_directory, does_not_rank_a_slave_as_low_as_one_that_no_replica_can_call) {
+  auto master = report_of("a");
+  auto healthy = report_of("b");
+  auto walled = report_of("c");
+  master.unreachable = healthy.unreachable = {{"c", "10.0.0.3:4063"}};
+  walled.unreachable = {{"b", "10.0.0.2:4063"}};
+  directory.set_own(master);
+  activate({info_of(master), info_of(healthy), info_of(walled)});
+  EXPECT_EQ(directory.active()->last_choices(), std::set<std::string>{"c"});
+}
+
 }  // namespace
 }  // namespace muster::registry

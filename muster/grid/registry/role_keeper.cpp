@@ -43,7 +43,7 @@ void role_keeper::turn(instant now) {
   if (held_promotion_ && now >= nodes_arrive_at_) ports_.strand.post(std::exchange(held_promotion_, nullptr));
   // Keep the last list while there is no master, because the master's report is gone by the time of a failover.
   if (const auto state = ports_.publisher.current(); !state->master_name.empty()) {
-    ports_.driver.replica().set_last_choices(state->replicas->unreachable());
+    ports_.driver.replica().set_last_choices(state->replicas->last_choices());
   }
   forget_with_master(now);
   listen_to_nodes(now);
@@ -200,9 +200,9 @@ void role_keeper::hand_over(int attempts, done answer) {
     const auto& replica = ports_.driver.replica();
     auto record = replica.status().record;
     if (!record || record->is_paused) return answer({});
-    const auto unreachable = ports_.publisher.current()->replicas->unreachable();
+    const auto last_choices = ports_.publisher.current()->replicas->last_choices();
     std::stable_partition(record->slaves.begin(), record->slaves.end(),
-                          [&](const auto& slave) { return !unreachable.contains(slave.name); });
+                          [&](const auto& slave) { return !last_choices.contains(slave.name); });
     const auto successor = std::ranges::find_if(record->slaves, [&](const auto& slave) {
       return replica.slave_peer(slave.name) && check_fit_to_succeed(*ports_.publisher.current(), slave.name);
     });

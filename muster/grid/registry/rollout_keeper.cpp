@@ -50,8 +50,9 @@ result<rollout::record> plan_update(rollout_keeper& owner, const service& replic
   const auto& before = *state->view.state.find_application(target->name);
   const auto& new_contents = *after.find_application(target->name)->owned;
   if (auto checked = catalog::check_can_roll(*before.owned, new_contents); !checked) return fail(checked.error());
-  if (auto checked = check_hides_nothing(*state, *target, policy.allows_down_nodes); !checked)
+  if (auto checked = check_hides_nothing(*state, *target, policy.allows_down_nodes); !checked) {
     return fail(checked.error());
+  }
 
   auto record = record_for(policy, policy.rollout_kind);
   record.applications = {target->name};

@@ -71,11 +71,12 @@ verdict judge_deployed(const descriptor::server_entry& server, const descriptor:
   if (is_active) return failing("its server runs without this adapter");
   const bool is_starting = status.state == server_state::activating || server.server->activation == "always";
   if (is_starting || status.condition.is_withdrawn) return idle("its server is starting");
-  if (can_be_demanded)
+  if (can_be_demanded) {
     return {.status = health::critical,
             .reason = std::string{node_protocol::on_demand_reason},
             .is_idle = true,
             .is_asleep = true};
+  }
   if (status.state == server_state::activation_timed_out) return failing("its server has not started in time");
   return failing(has_last_run_failed(status.condition) ? "its server has failed" : "its server is stopped");
 }

@@ -57,6 +57,7 @@ struct instance {
   std::shared_ptr<const catalog::host> host{};
   std::uint64_t created_index{0};  ///< the `view::index` at which the instance was added
   std::uint64_t modified_index{0};
+  bool has_failed{false};  ///< its server has exited unexpectedly since it last passed; set only at a replica
 
   [[nodiscard]] const std::string& id() const noexcept { return record->instance.id; }
   [[nodiscard]] const std::string& address() const noexcept { return record->address(); }

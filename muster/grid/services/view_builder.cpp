@@ -157,6 +157,7 @@ void view_builder::update_server(const std::string& id) {
       stale.erase(at);
       if (kept_programs::is_kept(server->entry) != kept_.contains(at)) erase(at);
       if (kept_programs::is_kept(server->entry)) kept_.insert(at);
+      one.has_failed = known.has_failed && one.verdict.status != health::passing;
       const bool still_passes = known.is_in_reload && one.verdict.is_idle && passes_on(at, one.node);
       if (!still_passes) put(at, on_host(std::move(one), agent));
     }
@@ -189,7 +190,11 @@ void view_builder::follow_exits(const std::string& id, server_places& known) con
                       condition.fault != node_protocol::server_fault::none;
   const bool passes =
       status.state == node_protocol::server_state::active && !condition.awaits_check && condition.check_failure.empty();
-  if (passes) known.has_failed = false;
+  // This replica may have missed the report in which a later process passed.
+  const bool has_ended_well = status.state == node_protocol::server_state::inactive &&
+                              !has_last_run_failed(condition) && condition.fault == node_protocol::server_fault::none &&
+                              condition.started_at_ms > status.ends.last_time_ms;
+  if (passes || has_ended_well) known.has_failed = false;
 }
 
 bool view_builder::passes_on(const place& at, std::string_view node) const {

@@ -78,7 +78,8 @@ void view_editor::list_on_machine(std::string_view machine, const place& at, boo
 bool view_editor::put(const place& at, instance next, std::int64_t now_ms) {
   const auto* known = find(at);
   if (known != nullptr && point_at_equals(known->record, next.record) && point_at_equals(known->host, next.host) &&
-      known->verdict == next.verdict && known->node == next.node && known->may_fail == next.may_fail) {
+      known->verdict == next.verdict && known->node == next.node && known->may_fail == next.may_fail &&
+      known->has_failed == next.has_failed) {
     return false;
   }
   const auto* existing = view_.by_name.get(at.first);

@@ -49,8 +49,9 @@ std::multimap<std::string, std::string> former_replicas(const machine_book& book
                                                         const std::vector<std::string>& current) {
   std::multimap<std::string, std::string> out;
   for (const auto& [name, machine] : book.all()) {
-    if (!machine.replica_host.empty() && std::ranges::count(current, name) == 0)
+    if (!machine.replica_host.empty() && std::ranges::count(current, name) == 0) {
       out.emplace(machine.replica_host, name);
+    }
   }
   return out;
 }

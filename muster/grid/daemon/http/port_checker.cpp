@@ -81,8 +81,9 @@ class check_attempt : public std::enable_shared_from_this<check_attempt> {
         if (const auto self = weak.lock()) found ? self->connect(*found) : self->fail_lookup(found.error());
       });
     };
-    if (!resolver.look_up(host_, on_done))
+    if (!resolver.look_up(host_, on_done)) {
       fail_lookup({errc::limit_exceeded, "no thread is left to resolve the host name"});
+    }
   }
 
  private:

@@ -129,8 +129,9 @@ void get_default_templates(const call& asked) {
 void check_change(const call& asked) {
   const auto wanted = catalog::decode(bytes_from_base64(asked.body));
   const auto* sync = wanted ? std::get_if<catalog::sync_application>(&*wanted) : nullptr;
-  if (sync == nullptr)
+  if (sync == nullptr) {
     return asked.refuse({errc::invalid_argument, "the body is not a sync of an application in Base64"});
+  }
   const auto hidden = registry::describe_hiding(*asked.state, descriptor::expand_application(*sync->descriptor));
   asked.answer(json::object{{"hides", text_or_null(hidden.value_or(""))}});
 }

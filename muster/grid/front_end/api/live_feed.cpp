@@ -114,13 +114,9 @@ json::object live_feed::take_differences(json::array replicas) {
   // The replicas' reports hold their problems, and the master's also says which rollouts are running.
   const bool has_news = !before->problems.is_same_as(shown_->problems) || before->replicas != shown_->replicas ||
                         before->master_name != shown_->master_name;
-  if (has_news) {
-    edit("problems").replace_all(problems_of(view), {"kind", "subject_type", "subject"});
-  }
+  if (has_news) edit("problems").replace_all(problems_of(view), {"kind", "subject_type", "subject"});
   const bool has_new_applications = !before->view.state.applications().is_same_as(stored.applications());
-  if (has_new_applications || has_news) {
-    edit("applications").replace_all(applications_of(view), {"name"});
-  }
+  if (has_new_applications || has_news) edit("applications").replace_all(applications_of(view), {"name"});
 
   edit("restarts").replace_all(restarts_of(view), {"id"});
   std::set<std::string_view> servers;

@@ -82,8 +82,9 @@ void replica_transport::discovery_round::update(const std::function<void()>& cha
 // open past the deadline at which the replication core makes its decision.
 void replica_transport::discovery_round::report_rejections() const {
   for (const auto& contact : ledger_.contacts()) {
-    if (contact.outcome == replication::reach::rejected)
+    if (contact.outcome == replication::reach::rejected) {
       transport_->service().inbox().handle_contact(contact, question_.round);
+    }
   }
 }
 

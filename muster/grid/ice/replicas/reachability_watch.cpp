@@ -23,8 +23,9 @@ std::string addresses_without_answer(const unreached_peer& peer) {
   for (const auto& attempt : peer.attempts) {
     const auto& address = attempt.address;
     const auto& host = address.is_unresolved() ? address.name : address.host;
-    if (out.size() < named_addresses_max)
+    if (out.size() < named_addresses_max) {
       out.insert(catalog::authority_of(host, static_cast<std::uint16_t>(address.port)));
+    }
   }
   return fmt::format("{}", fmt::join(out, " or "));
 }

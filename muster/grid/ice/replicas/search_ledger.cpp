@@ -72,8 +72,9 @@ bool search_ledger::is_alias(const locator_entry& silent) const {
     // machine may still answer there.
     const auto& claims = found->second.claims;
     const bool has_same_name = other.address.listed == address.listed;
-    if (claims.advertised.contains({address.host, address.port}) || claims.advertised.contains({address.host, 0}))
+    if (claims.advertised.contains({address.host, address.port}) || claims.advertised.contains({address.host, 0})) {
       return has_same_name || !silent.way.is_listed;
+    }
     return has_same_name && address.is_ipv6() != other.address.is_ipv6() && claims.owned.contains(address.host);
   });
 }

@@ -103,7 +103,7 @@ void election::consider_claim(instant now) {
   const auto awaited = shared_.emptiness.silent_locators(now);
   // The next search may have begun already, so consider the one before it too.
   const bool awaits_lookup = shared_.contacts.awaits_lookup(shared_.memory.last_discovery_round - 1);
-  if (awaits_lookup && !is_automatic) {
+  if (awaits_lookup && !is_automatic && !follower_.master_peer()) {
     shared_.operation.set_deadline(now + shared_.options.handover_timeout, record_watch::timeout());
   }
   auto verdict = check_claim({.self = shared_.describe_self(),

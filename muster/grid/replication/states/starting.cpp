@@ -90,8 +90,9 @@ void starting::handle_tick(instant now) {
     stage_ = stage::asking_again;
     return discovery_.begin(shared_, now, timeout);
   }
-  if (shared_.contacts.awaits_lookup(shared_.memory.last_discovery_round))
+  if (shared_.contacts.awaits_lookup(shared_.memory.last_discovery_round)) {
     return discovery_.begin(shared_, now, timeout);
+  }
   discovery_.cancel();
   const auto others = discovery_.descriptions();
   if (stage_ == stage::asking && must_await_candidate(others)) {

@@ -288,16 +288,23 @@ std::string_view obstacle_of(const descriptor::adapter_entry& adapter, const cat
 }
 
 findings examine_group(const catalog::replica_group& group, const catalog::state& stored,
-                       const deployment::grid_state& grid) {
+                       const deployment::grid_state& grid, const services::service* listed) {
+  const auto obstacle = [&](const descriptor::adapter_entry& member) {
+    const auto found = obstacle_of(member, stored, grid);
+    if (!found.empty() || listed == nullptr) return found;
+    for (const auto& one : listed->instances) {
+      if (one.value.has_failed && one.value.server == member.server) return std::string_view{"has failed"};
+    }
+    return found;
+  };
   const descriptor::adapter_entry* first = nullptr;
   for (const auto& member : group.deployed_members) {
-    if (obstacle_of(member.entry, stored, grid).empty()) return {};
+    if (obstacle(member.entry).empty()) return {};
     if (is_meant_to_be_stopped(member.entry.server, stored, grid)) continue;
     if (first == nullptr || member.entry.id < first->id) first = &member.entry;
   }
   if (!group.members.empty() || (first == nullptr && !group.deployed_members.empty())) return {};
-  const auto cause = first == nullptr ? "it is empty"
-                                      : fmt::format("server '{}' {}", first->server, obstacle_of(*first, stored, grid));
+  const auto cause = first == nullptr ? "it is empty" : fmt::format("server '{}' {}", first->server, obstacle(*first));
   return {{kind::group_unavailable, fmt::format("group '{}' has no member that can serve: {}", group.id(), cause)}};
 }
 

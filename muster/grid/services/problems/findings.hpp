@@ -54,8 +54,9 @@ enum class own_address : std::uint8_t { present, lost };
 [[nodiscard]] findings examine_server(const deployment::reported_server& server);
 [[nodiscard]] findings examine_service(const services::service& service, const catalog::state& stored = {},
                                        const deployment::grid_state& grid = {});
+/// `listed` is the group as a service, or null.
 [[nodiscard]] findings examine_group(const catalog::replica_group& group, const catalog::state& stored,
-                                     const deployment::grid_state& grid);
+                                     const deployment::grid_state& grid, const services::service* listed = nullptr);
 
 /// Why the adapter cannot serve its group's clients, such as "is disabled". Empty if it serves, or would start on
 /// demand.

@@ -100,7 +100,7 @@ findings problem_tracker::examine_group_here(const catalog::replica_group& group
   for (const auto& member : group.deployed_members) {
     if (is_unmoved(member.entry.node)) return {};
   }
-  return examine_group(group, state_.stored, state_.grid);
+  return examine_group(group, state_.stored, state_.grid, state_.services.find(group.id()));
 }
 
 findings problem_tracker::examine_service_here(const services::service& service) const {

@@ -284,8 +284,9 @@ class asio_dns_server final : public dns_server {
 
 result<std::unique_ptr<dns_server>> dns_server::start(const options& settings, handler answer) {
   const auto hosts = addresses_of(settings.host);
-  if (!hosts)
+  if (!hosts) {
     return fail(errc::unavailable, "{}:{} cannot be opened ({})", settings.host, settings.port, hosts.error().message);
+  }
   try {
     return std::make_unique<asio_dns_server>(settings, hosts->front(), std::move(answer));
   } catch (const boost::system::system_error& failure) {
