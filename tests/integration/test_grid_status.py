@@ -123,6 +123,16 @@ class GridStatusTest(HostsTest):
         set_firewall(self.add_server_behind_firewall())
         self.wait_problems(self.servers.values())
 
+    def test_a_promotion_does_not_report_success_for_a_server_that_the_master_cannot_call(self):
+        self.start_grid("b")
+        new = self.add_server_behind_firewall()
+        for asked in self.servers.values():
+            self.assertIn(f"the master cannot call it at {new.machine.host}:4063",
+                          asked.muster("replicas", "promote", "a", status=1))
+        self.assertIs(self.master(), self.servers["b"])
+        self.servers["b"].muster("replicas", "promote", "a", "--force")
+        new.wait_log("event=master_serving")
+
     def test_an_agent_without_a_replica_shows_its_own_problems(self):
         self.start_grid("a", has_arbiter=False)
         self.servers["a"].kill()

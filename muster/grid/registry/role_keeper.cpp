@@ -32,6 +32,16 @@ result<void> check_fit_to_succeed(const published_state& state, const std::strin
               to_text(condition.certificate));
 }
 
+/// Fails if the master works and cannot connect to the slave `name`, because it could not follow that slave afterwards.
+result<void> check_reachable(const published_state& state, const std::string& name) {
+  const auto* const master = state.replicas->find(state.master_name);
+  if (!state.is_writable() || master == nullptr || !master->unreachable.contains(name)) return {};
+  return fail(errc::conflict,
+              "'{}' stays a slave, because the master cannot call it at {}; correct its firewall or its published "
+              "address, or use --force",
+              name, master->unreachable.at(name));
+}
+
 }  // namespace
 
 void role_keeper::turn(instant now) {
@@ -111,6 +121,9 @@ void role_keeper::promote_here(const std::string& name, bool force, const change
   }
   if (const auto fit = check_fit_to_succeed(*ports_.publisher.current(), name); !fit && !force) {
     return answer(fail(fit.error()));
+  }
+  if (const auto reached = check_reachable(*ports_.publisher.current(), name); !reached && !force) {
+    return answer(fail(reached.error()));
   }
   if (!force && would_replace_master(name)) {
     if (const auto checked = check_against_nodes(); !checked) return answer(fail(checked.error()));

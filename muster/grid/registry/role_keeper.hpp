@@ -42,7 +42,7 @@ class role_keeper {
   /// - if a replica is too old for an online promotion, or too old to take over a running rollout;
   /// - without `force`, if this slave promotes itself without a master, the arbiter does not list it as in sync, and a
   ///   node has seen changes that it lacks;
-  /// - without `force`, if the master works and `name` has a failing disk or an invalid certificate.
+  /// - without `force`, if the master works and `name` has a failing disk or an invalid certificate, or is unreachable.
   void promote(const std::string& name, bool force, change_done answer);
   /// Makes this empty replica the master of a new grid. `replica::handle_bootstrap` lists the errors.
   void bootstrap(bool force, change_done answer);

@@ -343,7 +343,7 @@ std::vector<prometheus::MetricFamily> registry_metrics::collect(std::string_view
   collect_replication(*this, out);
 
   const std::lock_guard guard{slaves_mutex_};
-  out.begin_family("muster_problems", "Current problems, as `muster status` lists them.",
+  out.begin_family("muster_problems", "Current problems that this replica has found itself.",
                    prometheus::MetricType::Gauge);
   for (const auto& [kind, count] : grid_.problems) out.add_sample(count, {{"kind", std::string{kind}}});
   out.begin_family("muster_servers", "Deployed servers. The state is unknown while their node is down.",

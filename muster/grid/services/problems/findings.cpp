@@ -117,8 +117,8 @@ findings examine_replica(const replica_view& replica, own_address observer) {
   if (replica.presence == replica_presence::behind) add(kind::slave_behind, "is still catching up with the master");
   if (!replica.tried_by.empty()) {
     add(kind::replica_unreachable,
-        fmt::format("cannot be called at {} by replica '{}'; it is the last choice as the next master until you "
-                    "correct its firewall or its published address",
+        fmt::format("cannot be called at {} by replica '{}', which makes it the last choice whenever a master is "
+                    "chosen; correct its firewall or its published address",
                     replica.unreachable_at, fmt::join(replica.tried_by, "' and '")));
   }
   if (replica.presence == replica_presence::missing && observer == own_address::lost) {
