@@ -54,7 +54,7 @@ class ApiTest(OperatorTest):
         self.assertEqual(api.get("/tokens"), [{"name": "web", "right": "register"}])
         self.assertEqual(api.call("DELETE", "/tokens/web"), [])
         self.assertEqual(api.post("/nodes/node1/resume")["state"], "up")
-        self.assertEqual(api.post("/applications/validate", XML), {"name": "app", "warnings": []})
+        self.assertEqual(api.post("/applications/validate", XML), {"name": "app", "warnings": [], "hides": None})
         self.assertTrue(api.post("/applications/diff", XML)["changes"])
         self.assertEqual([api.post(SYNC, XML)["outcome"] for _ in range(2)], ["updated", "unchanged"])
         self.assertEqual([one["version"] for one in api.get("/applications/app/versions")], [1, 2])
@@ -70,7 +70,7 @@ class ApiTest(OperatorTest):
                          {"followGrid", "resumeRollout", "undoRollout", "listMembers", "listKeys", "listSingletons",
                           "pauseTakeover", "resumeTakeover", "getDefaultTemplates", "applyChange", "forgetNode",
                           "revokeNode", "listRevocations", "rejoinReplica", "beginBackup", "readBackup", "endBackup",
-                          "applyChanges", "bootstrapGrid"})
+                          "applyChanges", "checkChange", "bootstrapGrid"})
 
     def test_a_request_carries_its_includes_and_the_replica_opens_no_file(self):
         main = '<icegrid><include file="%s"/></icegrid>'

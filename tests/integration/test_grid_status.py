@@ -130,7 +130,7 @@ class GridStatusTest(HostsTest):
             self.assertIn(f"the master cannot call it at {new.machine.host}:4063",
                           asked.muster("replicas", "promote", "a", status=1))
         self.assertIs(self.master(), self.servers["b"])
-        self.servers["b"].muster("replicas", "promote", "a", "--force")
+        new.muster("replicas", "promote", "a", "--force")
         new.wait_log("event=master_serving")
 
     def test_an_agent_without_a_replica_shows_its_own_problems(self):

@@ -38,7 +38,7 @@ class allocations {
   /// hold a copy of the pointer `effects` until that work is done: `await_change` waits until all copies are destroyed.
   using change_handler = std::function<void(const std::shared_ptr<void>& effects)>;
 
-  allocations(ports dependencies, std::uint64_t seed)
+  allocations(const ports& dependencies, std::uint64_t seed)
       : ports_{dependencies}, table_{seed}, last_allocation_{seed / 2} {}
 
   /// Allocates an object to a session. Waits for a free object, without a time limit if `timeout` is negative. If the

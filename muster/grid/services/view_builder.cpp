@@ -150,7 +150,7 @@ void view_builder::update_server(const std::string& id) {
       adapters.push_back(&inputs_.stored.find_deployed_adapter(adapter)->entry);
     }
     follow_reload(server->entry, known);
-    follow_exits(id, known);
+    follow_exits(server->entry, known);
     const auto agent = host_of_agent(server->entry.node);
     for (auto& one : instances_of(server->entry, adapters, inputs_.grid, agent.get(), known.has_failed)) {
       const auto& at = *known.shown.insert(place_of(one, one.id())).first;
@@ -179,22 +179,26 @@ void view_builder::follow_reload(const descriptor::server_entry& server, server_
                        status.condition.awaits_check && !status.condition.is_withdrawn;
 }
 
-void view_builder::follow_exits(const std::string& id, server_places& known) const {
-  const auto* reported = inputs_.grid.servers.find(id);
+void view_builder::follow_exits(const descriptor::server_entry& server, server_places& known) const {
+  const auto* reported = inputs_.grid.servers.find(server.id);
   if (reported == nullptr) return;
   const auto& status = reported->status;
   const auto& condition = status.condition;
   // The count shows an exit between two reports. The condition shows one from before this replica's first report.
   const auto before = std::exchange(known.exit_count, status.ends.count).value_or(status.ends.count);
-  known.has_failed |= status.ends.count > before || has_last_run_failed(condition) ||
-                      condition.fault != node_protocol::server_fault::none;
+  const bool had_fault = std::exchange(known.has_fault, condition.fault != node_protocol::server_fault::none);
+  known.has_failed |= status.ends.count > before || known.has_fault ||
+                      (has_last_run_failed(condition) && condition.last_failure.time_ms != known.cleared_failure_ms);
+  const bool rests = status.state == node_protocol::server_state::inactive && !known.has_fault;
+  // An update clears the fault. A server that now waits for a request has no chance to pass, so trust the update.
+  const bool is_corrected = had_fault && rests && server.server->activation != "always";
+  if (is_corrected) known.cleared_failure_ms = condition.last_failure.time_ms;
   const bool passes =
       status.state == node_protocol::server_state::active && !condition.awaits_check && condition.check_failure.empty();
   // This replica may have missed the report in which a later process passed.
-  const bool has_ended_well = status.state == node_protocol::server_state::inactive &&
-                              !has_last_run_failed(condition) && condition.fault == node_protocol::server_fault::none &&
-                              condition.started_at_ms > status.ends.last_time_ms;
-  if (passes || has_ended_well) known.has_failed = false;
+  const bool has_ended_well =
+      rests && !has_last_run_failed(condition) && condition.started_at_ms > status.ends.last_time_ms;
+  if (passes || has_ended_well || is_corrected) known.has_failed = false;
 }
 
 bool view_builder::passes_on(const place& at, std::string_view node) const {

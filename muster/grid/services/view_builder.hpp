@@ -48,6 +48,8 @@ class view_builder {
     bool is_in_reload{false};                   ///< its node is reloading, so its passing instances stay passing
     std::optional<std::uint32_t> exit_count{};  ///< the unexpected exits in its node's last report
     bool has_failed{false};                     ///< it has exited unexpectedly since it last passed
+    bool has_fault{false};                      ///< its node's last report has a fault
+    std::int64_t cleared_failure_ms{0};         ///< the time of the last failure whose fault its node has cleared
   };
 
   [[nodiscard]] names take_changed_servers(const view_inputs& previous);
@@ -55,7 +57,7 @@ class view_builder {
   /// Updates `known.is_in_reload`, which keeps a server's passing instances passing while its node reloads. A reload
   /// leaves the server running, but its health is unknown until the node has reconnected and checked it again.
   void follow_reload(const descriptor::server_entry& server, server_places& known) const;
-  void follow_exits(const std::string& id, server_places& known) const;
+  void follow_exits(const descriptor::server_entry& server, server_places& known) const;
   [[nodiscard]] bool passes_on(const place& at, std::string_view node) const;
   void update_host(std::string_view name, const catalog::hosted* before, const catalog::hosted* after);
   void update_replicas(const view_inputs& previous);
