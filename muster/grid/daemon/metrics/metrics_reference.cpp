@@ -66,8 +66,8 @@ std::string metrics_reference() {
 The object has the fields `status`, `replica`, `role`, `phase`, `master`, `term`, `serial`, `waiting` and `trouble`.
 `waiting` says what the replica waits for, such as a master or a copy of the database, and is otherwise null. Normally
 `trouble` is null. If an operator has to act, it holds one sentence, for example when the master rejects this replica or
-the replica cannot store new data. The field `problems` counts the [problems](monitoring.md#problems) of the whole grid;
-they do not change the status.
+the replica cannot store new data. The field `problems` counts the [problems](monitoring.md#problems) that this replica
+has found itself; they do not change the status.
 
 Counters start at 0 when the process starts. A test compares this table with the program's metrics.
 
