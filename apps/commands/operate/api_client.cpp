@@ -2,6 +2,7 @@
 
 #include <boost/json/parse.hpp>
 
+#include "apps/common/unused_options.hpp"
 #include "muster/base/base64.hpp"
 #include "muster/base/json_output.hpp"
 #include "muster/grid/front_end/api/texts.hpp"
@@ -21,6 +22,27 @@ bool is_answered_at_agent(const grid_address& grid, ice::admin_client::purpose u
   if (replica.empty() || replica == peer.replica) return true;
   const bool cannot_use_ice = grid.agent->has_only_root_token() || !grid.for_ice();
   return use == ice::admin_client::purpose::for_promoting && (!peer.master.empty() || cannot_use_ice);
+}
+
+using via = config::operate_connection;
+
+pairs properties_of(const config::operate_command_line& line) {
+  auto out = line.properties;
+  if (line.connection == via::master_or_successor) out.emplace_back("IceGridAdmin.Replica", line.name);
+  return out;
+}
+
+ice::admin_client::purpose purpose_of(const config::operate_command_line& line) {
+  using enum ice::admin_client::purpose;
+  if (line.connection == via::master) return for_writing;
+  // A forced command need not know what else the master is doing, so it goes to the replica that the user has named.
+  const bool prefers_master = line.connection == via::master_first && !has_argument(line.parameters, "force");
+  return prefers_master || line.connection == via::master_or_successor ? for_promoting : for_reading;
+}
+
+agent_client::need need_of(const config::operate_command_line& line) {
+  const bool needs_only_agent = line.connection == via::any_agent || line.connection == via::master_or_successor;
+  return needs_only_agent ? agent_client::need::only_agent : agent_client::need::replica;
 }
 
 /// Suggests an upgrade if the replica does not know the route or a parameter, which means that it is older than this
@@ -70,6 +92,9 @@ api_client::api_client(const pairs& properties, ice::admin_client::purpose use, 
     session_ = &login_.client();
   }
 }
+
+api_client::api_client(const config::operate_command_line& line)
+    : api_client{properties_of(line), purpose_of(line), need_of(line)} {}
 
 result<json::value> api_client::call(const std::string& method, std::initializer_list<std::string_view> path,
                                      const pairs& parameters, std::string body) const {

@@ -22,6 +22,8 @@ class api_client {
   /// Logs in. If that fails, each call returns the error.
   explicit api_client(const pairs& properties, ice::admin_client::purpose use = ice::admin_client::purpose::for_reading,
                       agent_client::need needs = agent_client::need::replica);
+  /// Opens the connection that the command's row asks for.
+  explicit api_client(const config::operate_command_line& line);
 
   /// Calls a route, and blocks until the answer or a timeout. `path` has the segments after `/api/v1`. If the replica
   /// rejects the request, the error is `conflict` or `already_exists`. After any other error, create a new client.

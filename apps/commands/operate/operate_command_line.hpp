@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <span>
 #include <string>
 #include <string_view>
@@ -11,6 +12,59 @@
 namespace muster::config {
 
 class verb_parser;
+
+enum class operate_verb : std::uint8_t {
+  status,
+  bootstrap,
+  logs,
+  servers_list,
+  servers_describe,
+  servers_start,
+  servers_stop,
+  servers_restart,
+  servers_enable,
+  servers_disable,
+  servers_signal,
+  servers_logs,
+  nodes_list,
+  nodes_describe,
+  nodes_drain,
+  nodes_resume,
+  nodes_forget,
+  nodes_revoke,
+  nodes_leave,
+  replicas_list,
+  replicas_promote,
+  replicas_rejoin,
+  replicas_pause,
+  replicas_resume,
+  replicas_forget,
+  backup_save,
+  backup_restore,
+  services_list,
+  services_describe,
+  services_watch,
+  services_register,
+  services_deregister,
+  services_maintenance,
+  cluster_members,
+  cluster_keys,
+  cluster_singletons,
+  token_create,
+  token_list,
+  token_remove,
+};
+
+/// Whom a command calls. With an agent, all calls go to that agent, which forwards changes to the master.
+enum class operate_connection : std::uint8_t {
+  none,
+  local_agent,          ///< the server agent on this machine
+  any_agent,            ///< like `any_replica`, but an agent need not reach a replica
+  any_replica,          ///< the master if it works, and otherwise another replica
+  master_first,         ///< like `any_replica`, but it prefers the master to the replica that the user has named
+  master_or_successor,  ///< the master if it works, and otherwise the replica that the operand names
+  master,
+};
 
 /// The parsed command line of a command for operators, such as `muster status`, `servers` or `backup`.
 struct operate_command_line {
@@ -28,6 +82,8 @@ struct operate_command_line {
   bool writes_names{};  ///< --quiet: print only names
   bool follows{};       ///< --follow or --watch: keep running, and print updates
   bool shows_times{};
+  operate_verb action{};
+  operate_connection connection{};
 };
 
 [[nodiscard]] bool is_operate_command(std::string_view noun);

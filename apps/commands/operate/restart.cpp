@@ -161,7 +161,7 @@ std::optional<result<void>> restart_by_master(const command_line& line, const ap
     return pending.get().map([&](const auto&) { report.catch_up(registry, id); });
   });
   if (!follower.record().is_null()) {
-    report.catch_up(api_client{line.properties}, id);
+    report.catch_up(api_client{line}, id);
   } else if (!outcome && outcome.error().code != errc::outcome_unknown) {
     return std::nullopt;
   }

@@ -16,9 +16,7 @@ namespace {
 /// them may have carried the request. The next attempt uses another connection.
 result<json::value> revoke_until_answered(const command_line& line) {
   constexpr int attempts_max = 10;
-  const auto revoke = [&] {
-    return api_client{line.properties}.call("POST", {"nodes", line.name, "revoke"}, line.parameters);
-  };
+  const auto revoke = [&] { return api_client{line}.call("POST", {"nodes", line.name, "revoke"}, line.parameters); };
   auto answer = revoke();
   if (answer || answer.error().code != errc::outcome_unknown) return answer;
   for (int attempt = 1; !answer && attempt < attempts_max && pause_while_read(std::chrono::milliseconds{500});

@@ -4,46 +4,71 @@
 #include "apps/common/property_argument.hpp"
 #include "apps/common/unused_options.hpp"
 #include "apps/subcommands.hpp"
+#include "muster/base/invariant.hpp"
 
 namespace muster::apps {
 namespace {
+
+using config::operate_verb;
 
 void warn_of_idle_options(const operate::command_line& line) {
   if (line.writes_names && line.writes_json) warn_of_unused("--json", "with --quiet");
   if (has_argument(line.parameters, "ttl")) warn_of_unused_among(line.parameters, {"interval"}, "with --ttl");
   if (has_argument(line.parameters, "end")) warn_of_unused_among(line.parameters, {"reason"}, "with --end");
-  if (line.verb == "leave") warn_of_unused_except(line.properties, {}, "on this command");
-  if (line.verb == "promote") warn_of_unused_among(line.properties, {"IceGridAdmin.Replica"}, "on a promotion");
-  if (line.noun == "bootstrap") {
+  if (line.action == operate_verb::nodes_leave) warn_of_unused_except(line.properties, {}, "on this command");
+  if (line.action == operate_verb::replicas_promote)
+    warn_of_unused_among(line.properties, {"IceGridAdmin.Replica"}, "on a promotion");
+  if (line.action == operate_verb::bootstrap) {
     warn_of_unused_except(line.properties, {config::agent_property, "Ice.Config", "Ice.Default.Locator"},
                           "on a bootstrap, which uses the agent's own token");
   }
 }
 
 result<int> run_operate_verb(const operate::command_line& line) {
-  if (line.noun == "status") return operate::show_status(line);
-  if (line.noun == "bootstrap") return operate::bootstrap_grid(line);
-  if (line.verb == "promote") return operate::promote_replica(line);
-  if (line.verb == "watch") return operate::watch_services(line);
-  if (line.verb == "leave") return operate::leave_grid(line);
-  if (line.verb == "revoke") return operate::revoke_machine(line);
-  const auto needs =
-      line.noun == "services" || line.verb == "rejoin" ? agent_client::need::only_agent : agent_client::need::replica;
-  using enum ice::admin_client::purpose;
-  // Like a promotion, an unforced drain goes to the master if there is one, even if the command names another replica.
-  const bool prefers_master = line.verb == "drain" && !has_argument(line.parameters, "force");
-  const operate::api_client registry{line.properties, prefers_master ? for_promoting : for_reading, needs};
-  if (line.noun == "logs") return operate::show_logs_by_name(line, registry);
-  if (line.verb == "save") return backup::save(line, registry);
-  if (line.verb == "restore") return backup::restore(line, registry);
-  if (line.verb == "rejoin") return operate::rejoin_replica(line, registry);
-  if (line.verb == "list") return operate::list_items(line, registry);
-  if (line.noun == "services") return operate::command_service(line, registry);
-  if (line.noun == "token") return operate::command_token(line, registry);
-  if (line.noun == "cluster") return operate::show_cluster(line, registry);
-  if (line.noun == "servers") return operate::command_servers(line, registry);
-  if (line.verb == "forget") return operate::forget_member(line, registry);
-  return line.noun == "nodes" ? operate::command_node(line, registry) : operate::command_takeover(line, registry);
+  using operate::api_client;
+  using enum operate_verb;
+  switch (line.action) {
+    case status: return operate::show_status(line);
+    case bootstrap: return operate::bootstrap_grid(line);
+    case logs: return operate::show_logs_by_name(line, api_client{line});
+    case servers_list: return operate::list_items(line, "servers", "id");
+    case servers_describe:
+    case servers_start:
+    case servers_stop:
+    case servers_enable:
+    case servers_disable:
+    case servers_signal: return operate::with_selected_servers(line, operate::apply_to_servers);
+    case servers_restart: return operate::with_selected_servers(line, operate::restart_servers);
+    case servers_logs: return operate::with_selected_servers(line, operate::show_logs);
+    case nodes_list: return operate::list_items(line, "nodes");
+    case nodes_describe: return operate::describe_item(line, "nodes");
+    case nodes_drain:
+    case nodes_resume: return operate::change_node(line);
+    case nodes_forget:
+    case replicas_forget: return operate::remove_item(line, line.noun, "forgotten");
+    case nodes_revoke: return operate::revoke_machine(line);
+    case nodes_leave: return operate::leave_grid(line);
+    case replicas_list: return operate::list_items(line, "replicas");
+    case replicas_promote: return operate::promote_replica(line);
+    case replicas_rejoin: return operate::rejoin_replica(line);
+    case replicas_pause:
+    case replicas_resume: return operate::change_takeover(line);
+    case backup_save: return backup::save(line, api_client{line});
+    case backup_restore: return backup::restore(line, api_client{line});
+    case services_list: return operate::list_items(line, "services");
+    case services_describe: return operate::describe_item(line, "services");
+    case services_watch: return operate::watch_services(line);
+    case services_register: return operate::edit_instance(line, "POST", {"services", line.name, "register"});
+    case services_deregister: return operate::edit_instance(line, "DELETE", {"instances", line.name});
+    case services_maintenance: return operate::edit_instance(line, "POST", {"instances", line.name, "maintenance"});
+    case cluster_members:
+    case cluster_keys:
+    case cluster_singletons: return operate::show_cluster(line);
+    case token_create: return operate::create_token(line);
+    case token_list: return operate::list_items(line, "tokens");
+    case token_remove: return operate::remove_item(line, "tokens", "removed");
+  }
+  MUSTER_INVARIANT(false, "each verb has a case");
 }
 
 }  // namespace

@@ -57,22 +57,17 @@ result<void> check_not_stale(const json::array& services) {
               "this agent reaches no replica that is up to date, so its list of services may be stale");
 }
 
-result<int> command_service(const command_line& line, const api_client& registry) {
-  const auto answer = [&] {
-    if (line.verb == "describe") return registry.call("GET", {"services", line.name});
-    if (line.verb == "deregister") return registry.call("DELETE", {"instances", line.name});
-    return registry.call("POST", {line.verb == "register" ? "services" : "instances", line.name, line.verb},
-                         line.parameters);
-  }();
+result<int> edit_instance(const command_line& line, const std::string& method,
+                          std::initializer_list<std::string_view> path) {
+  const auto answer = api_client{line}.call(method, path, line.parameters);
   if (!answer) return fail(answer.error());
-  const auto view = line.verb == "describe" ? detail_view(*answer)
-                                            : printable(field(*answer, "id") + ": " + field(*answer, "outcome")) + '\n';
+  const auto view = printable(field(*answer, "id") + ": " + field(*answer, "outcome")) + '\n';
   fmt::print("{}", line.writes_json ? json_line(*answer) : view);
   return 0;
 }
 
 result<int> watch_services(const command_line& line) {
-  std::optional<api_client> registry{std::in_place, line.properties};
+  std::optional<api_client> registry{std::in_place, line};
   std::optional<json::array> shown;
   bool is_lost = false;
   do {
@@ -80,7 +75,7 @@ result<int> watch_services(const command_line& line) {
     if (!items && (!shown || items.error().code == errc::permission_denied)) return fail(items.error());
     if (!std::exchange(is_lost, !items) && is_lost) print_warning(line.program, printable(items.error().message));
     if (is_lost) {
-      registry.emplace(line.properties);
+      registry.emplace(line);
     } else if (shown != *items) {
       line.writes_json ? fmt::print("{}", json_line(*items)) : print_differences(shown.value_or(json::array{}), *items);
       shown = *items;
@@ -89,7 +84,8 @@ result<int> watch_services(const command_line& line) {
   return 0;
 }
 
-result<int> show_cluster(const command_line& line, const api_client& registry) {
+result<int> show_cluster(const command_line& line) {
+  const api_client registry{line};
   json::array items;
   for (pairs position;;) {
     const auto page = registry.call("GET", {"cluster", line.verb}, position);
@@ -97,7 +93,7 @@ result<int> show_cluster(const command_line& line, const api_client& registry) {
     const auto& found = page->as_array();
     if (found.empty() || (!items.empty() && found.back() == items.back())) break;
     items.insert(items.end(), found.begin(), found.end());
-    if (line.verb == "members") break;
+    if (line.action == config::operate_verb::cluster_members) break;
     position = {{"after", field(found.back(), "key")}};
   }
   fmt::print("{}", line.writes_json ? json_line(items) : list_view(line.verb, items));

@@ -1,4 +1,4 @@
-// `muster token create` and `remove`.
+// `muster token create`.
 
 #include "apps/commands/operate/commands.hpp"
 #include "apps/commands/operate/terminal.hpp"
@@ -7,18 +7,12 @@
 
 namespace muster::apps::operate {
 
-result<int> command_token(const command_line& line, const api_client& registry) {
-  if (line.verb == "remove") {
-    const auto remaining = registry.call("DELETE", {"tokens", line.name});
-    if (!remaining) return fail(remaining.error());
-    fmt::print("{}", line.writes_json ? json_line(*remaining) : printable(line.name) + ": removed\n");
-    return 0;
-  }
+result<int> create_token(const command_line& line) {
   // Generate the token here, and send only its hash to the grid.
   const auto token = os::make_bearer_token();
   auto parameters = line.parameters;
   parameters.emplace_back("hash", os::hash_of_token(token));
-  auto created = registry.call("POST", {"tokens", line.name}, parameters);
+  auto created = api_client{line}.call("POST", {"tokens", line.name}, parameters);
   if (!created) return fail(created.error());
   created->as_object()["token"] = token;
   fmt::print("{}", line.writes_json ? json_line(*created) : token + '\n');
