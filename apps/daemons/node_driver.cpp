@@ -362,7 +362,6 @@ void node_driver::end_with(void (grid_node::node::*last_input)(instant)) {
     if (is_stop_interactive_ && last_input == &grid_node::node::handle_stop) await_stop_interactively(stopped);
     stopped.wait();
   }
-  if (host_) host_->stop();
   strand_.stop();
 }
 

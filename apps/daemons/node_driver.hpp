@@ -83,12 +83,17 @@ class node_driver {
   /// Returns a callback that moves the node to another grid when the replica in this process switches databases. It
   /// takes the old and the new database id. Any thread may call it while the driver exists.
   [[nodiscard]] std::function<void(uuid, uuid)> grid_changer();
-  /// Stops the node and its servers, and blocks until they have all stopped.
+  /// Stops the node and its servers, and blocks until each server has stopped or is stuck.
   void stop() { end_with(&grid_node::node::handle_stop); }
   /// Makes a slow `stop` print a notice on standard error, and kill the servers at a second Ctrl-C.
   void make_stop_interactive() noexcept { is_stop_interactive_ = true; }
   /// Stops the node but leaves its servers running. A later `stop` does nothing.
   void hand_over() { end_with(&grid_node::node::handle_reload); }
+  /// Waits for the file and process operations that are still queued, which may hang. Call it after `stop` or
+  /// `hand_over`.
+  void finish_jobs() {
+    if (host_) host_->stop();
+  }
 
   /// Reached when the node has installed the servers that the registry has assigned to it.
   [[nodiscard]] const lifetime::milestone& servers_installed() const noexcept { return servers_installed_; }

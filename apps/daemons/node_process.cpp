@@ -3,7 +3,9 @@
 #include <unistd.h>
 
 #include <cstdio>
+#include <cstdlib>
 #include <filesystem>
+#include <future>
 #include <utility>
 
 #include "apps/common/application_file.hpp"
@@ -37,6 +39,11 @@ constexpr std::chrono::seconds install_timeout{3};
 constexpr std::chrono::seconds own_replica_timeout{1};
 constexpr std::chrono::seconds deploy_retry_delay{1};
 constexpr std::chrono::seconds replica_retry_delay{30};
+/// How long each step of a shutdown may take. The servers' jobs get less than the 5 s for which the replicas wait for a
+/// reload, so that one server's files do not take the other servers out of service.
+constexpr std::chrono::seconds jobs_patience{3};
+constexpr std::chrono::seconds replica_patience{30};
+using node_protocol::disk_patience;
 
 /// Before a reload: fails if this binary cannot read the data that the running daemon has stored. A corrupt state file
 /// is ignored, because a daemon starts without it anyway.
@@ -93,28 +100,50 @@ node_process::~node_process() {
   lifetime_.on_hangup(nullptr);
   lifetime_.on_reload_refused(nullptr);
   lifetime_.on_certificate_question(nullptr);
+  if (has_abandoned_step_) std::_Exit(EXIT_FAILURE);  // only a failure leads here after `hand_over`
   if (registry_) registry_->leave_rollouts();
   if (agent_) agent_->driver().announce_shutdown();
   driver_.stop();
-  os::passed_sockets unused;
+  close_within(jobs_patience, "the servers' files", [this] { driver_.finish_jobs(); });
   // Stop the local locator after the servers, because they use it while they shut down.
-  if (locator_) locator_->stop(unused);
-  agent_.reset();
-  inspector_.close();  // destroys the communicator
-  registry_.reset();   // the registry calls `driver_`, so destroy it first
+  const bool is_agent_closed = close_within(disk_patience, "the files of the agent or the local locator", [this] {
+    if (locator_) locator_->stop(handed_over_);
+    agent_.reset();
+  });
+  // The inspector destroys the communicator, which the agent and the local locator use.
+  if (is_agent_closed) {
+    close_within(disk_patience, "a file read or a connection", [this] { inspector_.close(); });
+    // The registry calls `driver_`, so destroy it first.
+    close_within(replica_patience, "the replica", [this] { registry_.reset(); });
+  }
+  if (!has_abandoned_step_) return;
+  const bool is_clean_stop = lifetime_.ends_within(/*timeout=*/{}) && lifetime_.wait().empty();
+  std::_Exit(is_clean_stop ? EXIT_SUCCESS : EXIT_FAILURE);
+}
+
+bool node_process::close_within(duration patience, std::string_view part, std::function<void()> step) {
+  const auto work = std::make_shared<std::packaged_task<void()>>(std::move(step));
+  const auto done = work->get_future();
+  if (!closing_threads_.start([work] { (*work)(); })) (*work)();
+  if (done.wait_for(patience) == std::future_status::ready) return true;
+  log_.write(event{severity::warning, "shutdown_step_abandoned"}.with(
+      "message", fmt::format("the daemon no longer waits for {}; check the disks and network mounts", part)));
+  has_abandoned_step_ = true;
+  return false;
 }
 
 os::passed_sockets node_process::hand_over() {
   lifetime_.on_certificate_question(nullptr);
   if (registry_) registry_->leave_rollouts();
-  auto sockets = agent_ ? agent_->hand_over() : os::passed_sockets{};
-  if (locator_) locator_->stop(sockets);
+  if (agent_) handed_over_ = agent_->hand_over();
+  if (locator_) close_within(disk_patience, "the local locator's files", [this] { locator_->stop(handed_over_); });
   // Stop the agent before the node closes its sessions. Otherwise the agent would record that it has lost its replicas.
-  if (agent_) agent_->driver().stop(/*is_reload=*/true);
+  if (agent_) close_within(disk_patience, "the agent's files", [this] { agent_->driver().stop(/*is_reload=*/true); });
   driver_.hand_over();
-  agent_.reset();
-  registry_.reset();
-  return sockets;
+  if (!has_abandoned_step_) close_within(disk_patience, "the agent", [this] { agent_.reset(); });
+  if (!has_abandoned_step_) close_within(replica_patience, "the replica", [this] { registry_.reset(); });
+  close_within(jobs_patience, "the servers' files", [this] { driver_.finish_jobs(); });
+  return std::move(handed_over_);
 }
 
 result<void> node_process::check() {

@@ -10,6 +10,7 @@
 #include "apps/daemons/node_command_line.hpp"
 #include "apps/daemons/node_driver.hpp"
 #include "apps/daemons/registry_process.hpp"
+#include "muster/os/thread_group.hpp"
 
 namespace muster::apps {
 
@@ -60,6 +61,9 @@ class node_process final : public daemon_process {
   void await_first_token();
   /// Returns the warning about the certificate, if any. Any thread may call it.
   [[nodiscard]] os::own_program::running_certificate describe_certificate() const;
+  /// Runs one step of a shutdown, which may hang in a file system. After `patience` it abandons the step and returns
+  /// false. The step's thread then still uses this object, so the process must exit or exec without destroying it.
+  bool close_within(duration patience, std::string_view part, std::function<void()> step);
   void greet();
   void print_ready_lines();
   void notify_ready();
@@ -76,6 +80,9 @@ class node_process final : public daemon_process {
   bool has_printed_ready_{false};
   std::function<std::string(const first_contact&)> greeting_;
   os::passed_sockets inherited_;
+  os::passed_sockets handed_over_;
+  bool has_abandoned_step_{false};
+  os::thread_group closing_threads_{"closing"};
 
   lifetime::milestone registry_ready_;
   std::unique_ptr<registry_process> registry_;

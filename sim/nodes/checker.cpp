@@ -52,6 +52,7 @@ bool view_matches(const deployment::grid_state& view, const node_protocol::serve
 result<void> check_node(const node& sim_node, const grid& sim) {
   const auto& name = sim_node.host().name();
   if (sim_node.core() == nullptr) return fail(errc::conflict, "{} is not running", name);
+  if (sim_node.has_hanging_files()) return fail(errc::conflict, "{} has files that still hang", name);
   if (sim_node.has_unanswered_requests()) return fail(errc::conflict, "{} has left a request without a reply", name);
   const auto statuses = sim_node.core()->statuses();
   const auto& desired = sim.catalog_history.desired();

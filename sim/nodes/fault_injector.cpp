@@ -56,6 +56,11 @@ void inject_fault(grid& sim, fault kind) {
       sim.net.reset_some();
       break;
     case fault::server_crash: random_node.host().crash(sim.catalog_history.random_server_id()); break;
+    case fault::files_hang: {
+      const auto server = sim.catalog_history.random_server_id();
+      random_node.hang_files(server, fault_length(sim.run.random, std::chrono::seconds{40}));
+      break;
+    }
   }
 }
 

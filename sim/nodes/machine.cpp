@@ -40,7 +40,11 @@ grid_node::action_done machine::perform(const grid_node::host_action& action) {
   } else if (run_.fails_by_chance()) {
     done.failure = error{errc::unavailable, "the host has failed"};
   } else if (const auto* start = std::get_if<grid_node::spawn_process>(&action.content)) {
-    done.pid = spawn(*start->plan);
+    if (run_.clock.now() < start->deadline) {
+      done.pid = spawn(*start->plan);
+    } else {
+      done.failure = error{errc::timed_out, "the start is too late"};
+    }
   } else if (const auto* grid = std::get_if<grid_node::store_grid>(&action.content)) {
     grid_ = node_protocol::decode_known_grid(grid->content).value();
   } else if (const auto* store = std::get_if<grid_node::store_enabled>(&action.content)) {
@@ -77,7 +81,7 @@ std::vector<grid_node::found_server> machine::scan() {
     if (leftovers_.contains(server)) pid = leftovers_.at(server).pid;
     found.push_back({server, files.is_enabled, pid > last_overlooked_pid_ ? pid : 0});
     if (run_.defect == sabotage::loses_records) continue;
-    if (processes_.contains(server)) found.back().adoption = records_.at(server);
+    if (processes_.contains(server)) found.back().adoption = records_[server];
   }
   return found;
 }

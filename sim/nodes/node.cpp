@@ -1,9 +1,31 @@
 #include "sim/nodes/node.hpp"
 
 #include <algorithm>
+#include <type_traits>
 #include <utility>
 
 namespace muster::sim::nodes {
+namespace {
+
+/// The longest chain of timeouts for one request: a stop (4 s), a kill that has no effect (10 s), and a start (5 s).
+constexpr duration answer_time_max = std::chrono::seconds{20};
+
+std::string server_of(const node_protocol::command& command) {
+  using namespace node_protocol;
+  return std::visit(
+      []<typename Command>(const Command& content) {
+        if constexpr (std::is_same_v<Command, activate_adapter> || std::is_same_v<Command, start_server> ||
+                      std::is_same_v<Command, stop_server> || std::is_same_v<Command, enable_server> ||
+                      std::is_same_v<Command, signal_server>) {
+          return content.server;
+        } else {
+          return std::string{};
+        }
+      },
+      command);
+}
+
+}  // namespace
 
 node::node(run_state& run, const history& catalog_history, replica_list& replicas, network& net, std::size_t number)
     : run_{run},
@@ -46,7 +68,15 @@ void node::stop() {
   is_stopping_ = is_stopping_ || run_.random.chance(1, 2);
   run_.log_line(machine_.name(), "** is told to {}", is_stopping_ ? "stop" : "reload");
   is_stopping_ ? core_->handle_stop(run_.clock.now()) : core_->handle_reload(run_.clock.now());
+  expect_end();
   timer_.wake();
+}
+
+/// A node that is stopping may wait for each new action, but not for long.
+void node::expect_end() {
+  input_at(run_.clock.now() + answer_time_max, [this, number = ++end_expectations_] {
+    if (number == end_expectations_) run_.report_violation("{} does not end", machine_.name());
+  });
 }
 
 void node::kill() {
@@ -69,6 +99,23 @@ void node::lose_power() {
   kill();
 }
 
+void node::hang_files(const std::string& server, duration length) {
+  if (hangs(server)) return;
+  run_.log_line(machine_.name(), "** the files of {} hang", server);
+  auto& last_time = run_.random.chance(1, 2) ? last_action_times_[server] : last_event_times_[server];
+  hangs_until_[server] = last_time = std::max(last_time, run_.clock.now() + length);
+}
+
+bool node::hangs(const std::string& server) const {
+  // The delayed actions and their results need a moment after the hang.
+  const auto found = hangs_until_.find(server);
+  return found != hangs_until_.end() && run_.clock.now() <= found->second + 2 * run_.settings.host_delay_max;
+}
+
+bool node::has_hanging_files() const {
+  return std::ranges::any_of(hangs_until_, [this](const auto& entry) { return hangs(entry.first); });
+}
+
 void node::turn() {
   if (!core_) return;
   auto effects = core_->poll_ready(run_.clock.now());
@@ -83,6 +130,7 @@ void node::turn() {
                      [this, done] { core_->handle_action_done(done, run_.clock.now()); });
     });
   }
+  if (is_stopping_ && !effects.actions.empty()) expect_end();
   for (auto& message : effects.messages) send(std::move(message));
   for (const auto& call : effects.calls) {
     const instant start_time = std::max(run_.clock.now(), last_action_times_[call.server]);
@@ -97,7 +145,8 @@ void node::turn() {
   timer_.wake_at(core_->next_deadline());
   if (!core_->has_stopped()) return;
   if (!core_->failure().empty()) run_.report_violation("{} gives up: {}", machine_.name(), core_->failure());
-  if (is_stopping_ && !machine_.processes().empty()) {
+  const auto could_be_stopped = [this](const auto& process) { return !hangs(process.first); };
+  if (is_stopping_ && std::ranges::any_of(machine_.processes(), could_be_stopped)) {
     run_.report_violation("{} has stopped but left a process running", machine_.name());
   }
   kill();
@@ -157,16 +206,28 @@ void node::receive(node_protocol::link_id link, std::optional<node_protocol::to_
     core_->handle_closed(link, "the connection has closed", run_.clock.now());
     return;
   }
-  if (const auto* request = std::get_if<node_protocol::request>(&*message)) {
-    links_.at(link).unanswered.insert(request->id);
-  }
+  if (const auto* request = std::get_if<node_protocol::request>(&*message)) expect_answer(link, *request);
   core_->handle_message(link, *std::move(message), run_.clock.now());
+}
+
+void node::expect_answer(node_protocol::link_id link, const node_protocol::request& request) {
+  const auto server = server_of(request.content);
+  links_.at(link).unanswered.emplace(request.id, server);
+  if (!hangs(server)) return;
+  input_at(run_.clock.now() + answer_time_max, [=, this, id = request.id, until = hangs_until_.at(server)] {
+    if (run_.clock.now() < until && links_.contains(link) && links_.at(link).unanswered.contains(id)) {
+      run_.report_violation("{} does not answer request {} for {}, whose files hang", machine_.name(), id, server);
+    }
+  });
 }
 
 void node::send(grid_node::outgoing message) {
   const auto found = links_.find(message.link);
   if (found == links_.end()) return;
   const auto* reply = std::get_if<node_protocol::reply>(&message.message);
+  if (reply != nullptr && run_.defect == sabotage::waits_for_files && hangs(found->second.unanswered[reply->request])) {
+    return;
+  }
   if (reply != nullptr && found->second.unanswered.erase(reply->request) == 0) {
     run_.report_violation("{} answers request {} twice", machine_.name(), reply->request);
   }

@@ -2,7 +2,6 @@
 
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 
 #include "muster/grid/node/node.hpp"
@@ -11,7 +10,7 @@
 namespace muster::sim::nodes {
 
 /// Simulates the process of a grid node. It runs the real `grid_node::node`, called the core, on a simulated machine.
-/// It checks that the core answers no request twice.
+/// It checks that the core answers no request twice, and that files that hang block neither a caller nor a shutdown.
 class node {
  public:
   node(run_state& run, const history& catalog_history, replica_list& replicas, network& net, std::size_t number);
@@ -22,6 +21,8 @@ class node {
   void kill();
   /// Kills the node and its servers. The node's connections become silent, but do not close.
   void lose_power();
+  /// Delays all further actions for the server, or else only their results, until `length` has passed.
+  void hang_files(const std::string& server, duration length);
 
   /// Null while the node does not run.
   [[nodiscard]] const grid_node::node* core() const noexcept { return core_.get(); }
@@ -29,15 +30,20 @@ class node {
   [[nodiscard]] const machine& host() const noexcept { return machine_; }
   /// Whether the node still owes a reply to a replica, on a connection that is open.
   [[nodiscard]] bool has_unanswered_requests() const;
+  [[nodiscard]] bool has_hanging_files() const;
 
  private:
   struct open_link {
     connection* conn{nullptr};
-    std::set<std::uint64_t> unanswered{};  ///< request ids
+    /// By request id: the server that the request starts, stops, enables or signals, or an empty string.
+    std::map<std::uint64_t, std::string> unanswered{};
   };
 
   void turn();  ///< carries out the pending effects of the core
   void check_adoption();
+  void expect_end();
+  void expect_answer(node_protocol::link_id link, const node_protocol::request& request);
+  [[nodiscard]] bool hangs(const std::string& server) const;
   void connect(const grid_node::new_link& request);
   void receive(node_protocol::link_id link, std::optional<node_protocol::to_node> message);
   void send(grid_node::outgoing message);
@@ -56,6 +62,7 @@ class node {
   machine machine_;
   bool is_stopping_{false};                            ///< and not reloading
   std::map<std::string, std::int32_t> active_at_end_;  ///< the process ids that the last core has left
+  std::uint64_t end_expectations_{0};                  ///< counts the calls of `expect_end`; only the latest applies
   turn_timer timer_;
 
   std::unique_ptr<grid_node::node> core_;
@@ -63,6 +70,7 @@ class node {
   std::map<node_protocol::link_id, open_link> links_;
   std::map<std::string, instant> last_action_times_;  ///< by server: when the machine performs the core's latest action
   std::map<std::string, instant> last_event_times_;   ///< by server: when the core gets the machine's latest event
+  std::map<std::string, instant> hangs_until_;        ///< by server
 };
 
 }  // namespace muster::sim::nodes

@@ -31,6 +31,7 @@ TEST(simulated_nodes, report_the_expected_violation_for_each_sabotage) {
   EXPECT_TRUE(is_detected(sabotage::loses_records, "has not adopted"));
   EXPECT_TRUE(is_detected(sabotage::loses_notifications, "observer has missed"));
   EXPECT_TRUE(is_detected(sabotage::loses_answers, "without an answer"));
+  EXPECT_TRUE(is_detected(sabotage::waits_for_files, "whose files hang"));
 }
 
 }  // namespace

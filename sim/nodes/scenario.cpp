@@ -18,6 +18,7 @@ std::string_view to_string(sabotage defect) noexcept {
     case sabotage::loses_records: return "loses_records";
     case sabotage::loses_notifications: return "loses_notifications";
     case sabotage::loses_answers: return "loses_answers";
+    case sabotage::waits_for_files: return "waits_for_files";
   }
   return "unknown";
 }
@@ -40,7 +41,7 @@ scenario scenario::from_seed(prng& random, bool is_long) {
   out.call_interval = one_of({100ms, 400ms, 1500ms});
   out.fault_interval = one_of({700ms, 2s, 6s});
   out.fault_phase = one_of({10s, 30s}) * (is_long ? 6 : 1);
-  for (unsigned kind = 0; kind <= static_cast<unsigned>(fault::server_crash); ++kind) {
+  for (unsigned kind = 0; kind <= static_cast<unsigned>(fault::files_hang); ++kind) {
     if (random.chance(1, 2)) out.faults.push_back(static_cast<fault>(kind));
   }
   return out;

@@ -21,8 +21,9 @@ enum class sabotage : std::uint8_t {
   loses_records,        ///< a restarted node finds those processes, but not what it needs to adopt them
   loses_notifications,  ///< an observer misses some notifications
   loses_answers,        ///< a replica leaves some callers without an answer
+  waits_for_files,      ///< a node answers no request for a server while that server's files hang
 };
-inline constexpr std::size_t sabotage_count = static_cast<std::size_t>(sabotage::loses_answers) + 1;
+inline constexpr std::size_t sabotage_count = static_cast<std::size_t>(sabotage::waits_for_files) + 1;
 
 [[nodiscard]] std::string_view to_string(sabotage defect) noexcept;
 
@@ -35,7 +36,8 @@ enum class fault : std::uint8_t {
   promotion,        ///< a random replica becomes master
   cut,              ///< for a while, the network blocks one or both directions between a node and a replica
   reset,            ///< some connections close and lose their messages in flight
-  server_crash
+  server_crash,
+  files_hang  ///< for a while, a node's machine finishes no action for one server
 };
 
 /// The parameters of one run, drawn from its seed.

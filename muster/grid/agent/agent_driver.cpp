@@ -5,6 +5,7 @@
 #include <utility>
 #include "muster/grid/agent/definition_folder.hpp"
 #include "muster/grid/catalog/registration_rules.hpp"
+#include "muster/grid/node/protocol/condition.hpp"
 #include "muster/os/entropy.hpp"
 
 namespace muster::agent_runtime {
@@ -12,6 +13,7 @@ namespace {
 
 constexpr duration want_repeat_interval = std::chrono::minutes{1};
 constexpr duration unknown_want_repeat_interval = std::chrono::milliseconds{100};
+constexpr duration script_result_delay_max = std::chrono::seconds{2};
 
 /// Derives a node id from the agent's name, because Consul's clients expect that id to stay the same across restarts.
 std::string node_id_of(std::string_view name) {
@@ -106,7 +108,7 @@ void agent_driver::edit(catalog::service_edit wanted, bool is_from_own_machine, 
   const auto posted = current_guard().admit(wanted, is_from_own_machine).and_then([&] {
     return strand_.try_post([this, wanted = std::move(wanted), done]() mutable {
       const agents::ticket caller{++last_number_};
-      edits_.emplace(caller, done);
+      edits_.emplace(caller, with_deadline(done));
       core_->handle_edit(caller, std::move(wanted), os::wall_clock_ms(), strand_.now());
     });
   });
@@ -114,15 +116,26 @@ void agent_driver::edit(catalog::service_edit wanted, bool is_from_own_machine, 
 }
 
 void agent_driver::reload(const edit_done& done) {
-  const auto posted = disk_.try_post([this, done] {
-    strand_.post([this, done, edits = read_definition_folder(options_.settings, &ports_.log)] {
+  const auto answer = with_deadline(done);
+  const auto posted = disk_.try_post([this, answer] {
+    strand_.post([this, answer, edits = read_definition_folder(options_.settings, &ports_.log)] {
       const auto defined =
           edits ? core_->handle_definitions(*edits, os::wall_clock_ms(), strand_.now()) : fail(edits.error());
       apply_effects();
-      done(defined);
+      answer(defined);
     });
   });
-  if (!posted) done(posted);
+  if (!posted) answer(posted);
+}
+
+agent_driver::edit_done agent_driver::with_deadline(const edit_done& done) {
+  const auto timer = strand_.at(strand_.now() + node_protocol::disk_patience, [done] {
+    done(fail(errc::outcome_unknown,
+              "the agent's disk hangs, so the change may not last; check the disk, and try again"));
+  });
+  return [this, timer, done](const result<void>& outcome) {
+    if (strand_.cancel(timer)) done(outcome);
+  };
 }
 
 void agent_driver::want(const std::string& topic, bool is_known) {
@@ -191,8 +204,25 @@ void agent_driver::start_probe(const services::probe& wanted) {
   // Run a script only if script checks are enabled now. One may still be stored from an earlier start, if the
   // definition files could not be applied since.
   options_.settings.runs_scripts
-      ? scripts_.run(wanted.check, done)
+      ? start_script(wanted)
       : done({.output = "this agent runs no scripts, because it was started without --script-checks"});
+}
+
+/// The runner kills a script at its timeout, but the runner's own thread can hang in a file system. The check then
+/// fails until that thread returns, and takes no further thread.
+void agent_driver::start_script(const services::probe& wanted) {
+  const bool is_first = running_scripts_.insert(wanted.watch_number).second;
+  const auto deadline = strand_.now() + std::chrono::milliseconds{wanted.check.timeout_ms} + script_result_delay_max;
+  const auto timer = strand_.at(deadline, [this, wanted] {
+    finish_probe(wanted, {.output = "the script hangs in its start; check the disks and network mounts that it uses"});
+  });
+  if (!is_first) return;
+  scripts_.run(wanted.check, [this, wanted, timer](services::probe_outcome outcome) {
+    strand_.post([this, wanted, timer, outcome = std::move(outcome)] {
+      running_scripts_.erase(wanted.watch_number);
+      if (strand_.cancel(timer)) finish_probe(wanted, outcome);
+    });
+  });
 }
 
 void agent_driver::finish_probe(const services::probe& wanted, const services::probe_outcome& outcome) {

@@ -8,6 +8,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -26,7 +27,7 @@ namespace muster::agent_runtime {
 /// Runs the core, `agents::agent`, on a strand, and connects it to the disk, to the checker and to the node's sessions.
 /// Any thread may call it, and only `open`, `announce_shutdown` and `stop` block. Callbacks run on the strand, or in
 /// the caller's thread if the request is rejected at once, for example because the strand is overloaded or has stopped.
-/// They must not block.
+/// They must not block. An edit or a reload that has waited 10 s for the disk fails with `outcome_unknown`.
 class agent_driver {
  public:
   using edit_done = std::function<void(const result<void>&)>;
@@ -94,10 +95,13 @@ class agent_driver {
 
  private:
   [[nodiscard]] check_guard current_guard() const;
+  /// Wraps `done`, so that it is called with `outcome_unknown` if the disk hangs. A later outcome is then dropped.
+  [[nodiscard]] edit_done with_deadline(const edit_done& done);
   void keep_marking_alive();
   void take_notes(const agents::grid_facts& facts);
   void apply_effects();
   void start_probe(const services::probe& wanted);
+  void start_script(const services::probe& wanted);
   void finish_probe(const services::probe& wanted, const services::probe_outcome& outcome);
 
   const options options_;
@@ -118,6 +122,7 @@ class agent_driver {
   std::optional<agents::agent> core_;
   std::map<agents::ticket, edit_done> edits_;
   std::map<std::uint64_t, call_sink> calls_;
+  std::set<std::uint64_t> running_scripts_;  ///< by `probe::watch_number`
   std::uint64_t last_number_{0};
   grid_notes notes_{found_notes_};
   agents::machine_state machine_;

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <limits>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <utility>
@@ -10,6 +11,7 @@
 
 #include "muster/base/prng.hpp"
 #include "muster/base/result.hpp"
+#include "muster/grid/node/host_watch.hpp"
 #include "muster/grid/node/options.hpp"
 #include "muster/grid/node/ready.hpp"
 
@@ -66,9 +68,12 @@ struct context {
 struct server_effects {
   std::string id;
   context& shared;
+  /// Watches the actions that were sent through this object and its copies.
+  std::shared_ptr<host_watch> actions{std::make_shared<host_watch>()};
 
   [[nodiscard]] instant now() const noexcept { return shared.now; }
   std::uint64_t send_to_host(decltype(host_action::content) action) const {
+    actions->note_actions(1, shared.now);
     return shared.effects.actions.emplace_back(host_action{id, ++shared.last_ticket, std::move(action)}).ticket;
   }
   std::uint64_t call_remote(decltype(remote_call::content) call) const {

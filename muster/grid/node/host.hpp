@@ -8,6 +8,7 @@
 
 #include "muster/base/bytes.hpp"
 #include "muster/base/error.hpp"
+#include "muster/base/instant.hpp"
 #include "muster/base/named_ports.hpp"
 #include "muster/grid/catalog/descriptor/server_plan.hpp"
 #include "muster/grid/catalog/encoded_proxy.hpp"
@@ -59,10 +60,17 @@ struct store_revocations {
   bytes content;  ///< the revocations, encoded by `trust::encode_revocations`
 };
 
-/// Starts the server's process.
+/// Starts the server's process. If that has not succeeded by `deadline`, the action fails and leaves no process. A
+/// hanging file system can still delay that answer without limit.
 struct spawn_process {
   shared_plan plan;
+  instant deadline{instant_never};
 };
+
+/// Explains a `spawn_process` that has missed its deadline.
+inline constexpr const char* spawn_timeout_text =
+    "the activation timed out before the program could be executed; check the disks and network mounts that the server "
+    "uses";
 
 /// The preflight check. Fails if the user, the program, the working directory or the environment file is unusable, or
 /// if the disk rejects writes.

@@ -6,7 +6,7 @@
 
 namespace muster::grid_node {
 
-/// Detects that the node's file and process operations are stuck: some are pending, but none has finished for a long
+/// Detects that a queue of file and process operations is stuck: some are pending, but none has finished for a long
 /// time. The node must detect this from outside, because a thread that hangs in a file system cannot report it.
 class host_watch {
  public:
@@ -19,8 +19,8 @@ class host_watch {
     last_progress_ = now;
   }
 
-  [[nodiscard]] instant stuck_at() const noexcept {
-    return open_ == 0 ? instant_never : last_progress_ + node_protocol::disk_patience;
+  [[nodiscard]] instant stuck_at(duration patience = node_protocol::disk_patience) const noexcept {
+    return open_ == 0 ? instant_never : last_progress_ + patience;
   }
 
  private:

@@ -324,7 +324,7 @@ void node::pass_to_server(const Input& input, instant now) {
 
 void node::handle_action_done(const action_done& done, instant now) {
   shared_.now = now;
-  host_.note_done(now);
+  if (done.server.empty()) host_.note_done(now);
   if (grid_.handle(done) || plans_.handle(done) || revocations_.handle(done) || checks_.handle(done)) return;
   const auto requester = drains_.finish(done);
   if (!requester) return pass_to_server(done, now);
@@ -362,7 +362,9 @@ void node::handle_reload(instant now) {
 
 bool node::may_end() const {
   if (shared_.is_stopping) {
-    return std::ranges::all_of(servers_, [](const auto& item) { return item.second.life_cycle.is_idle(); });
+    return std::ranges::all_of(servers_, [](const auto& item) {
+      return item.second.life_cycle.is_idle() || item.second.life_cycle.is_stuck();
+    });
   }
   return reload_deadline_ != instant_never && (notified_links_.empty() || shared_.now >= reload_deadline_);
 }
@@ -402,7 +404,8 @@ ready node::poll_ready(instant now) {
     sessions_.close_all();
     shared_.effects.new_links.clear();
   }
-  host_.note_actions(shared_.effects.actions.size(), now);
+  host_.note_actions(static_cast<std::size_t>(std::ranges::count(shared_.effects.actions, "", &host_action::server)),
+                     now);
   return std::exchange(shared_.effects, {});
 }
 
@@ -417,8 +420,8 @@ void node::settle_assignments() {
   for (auto& assignment : assignments_) {
     for (const auto& id : dirty_servers_) {
       const auto& life_cycle = servers_.at(id).life_cycle;
-      if (!life_cycle.is_settled() || assignment.unsettled_servers.erase(id) == 0) continue;
-      auto failure = life_cycle.install_failure();
+      if (!(life_cycle.is_settled() || life_cycle.is_stuck()) || assignment.unsettled_servers.erase(id) == 0) continue;
+      auto failure = life_cycle.is_settled() ? life_cycle.install_failure() : server::stuck_text;
       if (failure.empty() && assignment.live_servers.contains(id)) {
         failure = life_cycle.delivery_failure(/*is_strict=*/assignment.reviewed_servers.contains(id));
       }
@@ -453,16 +456,17 @@ void node::send_reports() {
     if (status.state != node_protocol::server_state::destroyed) continue;
     record.last_reported.reset();
     // Forget a destroyed server, but keep a disabled one, so that it is still disabled if it is assigned again.
-    if (status.is_enabled && record.life_cycle.is_settled()) servers_.erase(id);
+    if (!status.is_enabled || !record.life_cycle.is_settled()) continue;
+    deadlines_.erase({record.deadline, id});
+    servers_.erase(id);
   }
   // A replica treats the node as active from its first report on. So send no report until the node knows its servers.
   if (!sessions_.has_assignment()) return;
   auto links = sessions_.open_links();
   node_protocol::node_condition condition{condition_, shared_.drained_at.has_value(), reload_refusal_};
   if (shared_.now >= host_.stuck_at() && !condition_.has_failing_disk()) {
-    condition.daemon.disk = {
-        node_protocol::disk_fault::failing,
-        "the node is stuck in a file operation or in starting a server; check its disks and network mounts"};
+    condition.daemon.disk = {node_protocol::disk_fault::failing,
+                             "the node is stuck in writing its state files; check the disk of its data directory"};
   }
   const bool has_new_condition = std::exchange(reported_condition_, condition) != condition;
   for (const auto link : links) {

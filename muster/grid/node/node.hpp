@@ -149,7 +149,7 @@ class node {
   replica_sessions sessions_{shared_, grid_};
   plan_store plans_{shared_};
   revocation_store revocations_{shared_};
-  host_watch host_;
+  host_watch host_;  ///< watches the writes of the node's own state files; each server watches its own actions
   node_protocol::load_averages load_{};
   node_protocol::daemon_condition condition_;
   std::string reload_refusal_;

@@ -122,6 +122,8 @@ struct process_run {
   instant start_time{};
   std::optional<instant> activation_time;
   instant deadline{instant_never};  ///< when the activation or the deactivation times out
+  /// When the node's child should long have been reported as started, or a killed process as ended.
+  instant stuck_at{instant_never};
   bool has_daemonised{false};
   registrations registered;
   property_delivery delivery;

@@ -20,6 +20,8 @@ constexpr duration successful_uptime = std::chrono::seconds{1};
 /// cannot reach the node, but for less than this time.
 constexpr duration registration_delay_max = std::chrono::seconds{10};
 constexpr duration daemonising_time_max = std::chrono::seconds{5};
+/// How long after the deadline of a `spawn_process` its result may still be on the way.
+constexpr duration spawn_result_delay_max = std::chrono::seconds{1};
 
 /// Whether the plan uses the data of this IceBox service. An empty `service` means the data of the whole server.
 bool uses_data(const descriptor::server_plan& plan, const std::string& service) {
@@ -96,6 +98,9 @@ void server::advance() {
   if (is_start_requested_) {
     if (const auto allowed = may_start(); !allowed) fail_start(allowed.error());
   }
+  const bool awaits_spawn = is_start_requested_ && !run_;
+  start_deadline_ = awaits_spawn ? std::min(start_deadline_, shared_.now + activation_timeout()) : instant_never;
+  if (is_stuck()) release_callers();
   if (state() == server_state::deactivating || state() == server_state::activating) proof_.note_restart();
   proof_.advance(proof_.is_pending() ? proof_verdict() : std::nullopt, is_assigned());
   if (step_ == step::none && state() != server_state::deactivating) take_next_step();
@@ -113,7 +118,10 @@ void server::handle_deadlines() {
   health_.advance(*run_);
   if (now < run_->deadline) return;
   run_->deadline = instant_never;
-  if (!run_->is_running()) return run_->kill();
+  if (!run_->is_running()) {
+    run_->stuck_at = now + patience();  // even SIGKILL does not end a process that waits for some file systems
+    return run_->kill();
+  }
   if (!run_->registered.may_lack_one) return time_out_activation();
   run_->is_outdated = is_start_requested_ = true;
 }
@@ -124,15 +132,30 @@ void server::time_out_activation() {
     return adapter.has_server_lifetime && !adapters().contains(adapter.id);
   });
   const auto message =
-      fmt::format("the activation timed out: the server did not register {} within {}",
-                  missing == plan.adapters.end() ? "its Ice.Admin object" : "adapter '" + missing->id + "'",
-                  to_duration_text(timeout_or_default(plan.activation_timeout_s)));
+      step_ == step::spawning
+          ? spawn_timeout_text
+          : fmt::format("the activation timed out: the server did not register {} within {}",
+                        missing == plan.adapters.end() ? "its Ice.Admin object" : "adapter '" + missing->id + "'",
+                        to_duration_text(timeout_or_default(plan.activation_timeout_s)));
   effects_.log(severity::warning, "server_activation_timed_out")
       .with("message",
             fmt::format("{}; see `muster servers logs {}`, or raise its activation-timeout", message, effects_.id));
   run_->set_state(server_state::activation_timed_out);
   record_failure(message);
   fail_start({errc::timed_out, message});
+}
+
+/// Answers all who wait for a stuck server. A start is cancelled. A stop and the queued actions still take effect, in
+/// their order, so their callers are replaced by one whose answer is ignored.
+void server::release_callers() {
+  const error cause{errc::outcome_unknown, stuck_text};
+  fail_start({errc::timed_out, stuck_text});
+  if (proof_.is_pending() && !is_active()) proof_.advance(fail(errc::unavailable, "{}", stuck_text), is_assigned());
+  const auto release = [&](caller& one) {
+    if (one.link != local_link || one.request != 0) shared_.answer(std::exchange(one, {local_link}), fail(cause));
+  };
+  std::ranges::for_each(stop_waiters_, release);
+  for (auto& [ticket, waiter] : host_waiters_) release(waiter.requester);
 }
 
 void server::stop_if_due() {
@@ -200,7 +223,9 @@ void server::spawn() {
   run_->start_time = shared_.now;
   run_->set_state(server_state::activating);
   step_ = step::spawning;
-  step_ticket_ = effects_.send_to_host(spawn_process{installed_.mapped_plan});
+  run_->deadline = std::min(std::exchange(start_deadline_, instant_never), shared_.now + activation_timeout());
+  run_->stuck_at = run_->deadline + spawn_result_delay_max;
+  step_ticket_ = effects_.send_to_host(spawn_process{installed_.mapped_plan, run_->deadline});
 }
 
 void server::finish_spawn(const action_done& done) {
@@ -218,7 +243,7 @@ void server::finish_spawn(const action_done& done) {
   if (!done.warning.empty()) effects_.log(severity::warning, "server_variables_doubtful").with("message", done.warning);
   configure_check();
   effects_.log(severity::info, "server_started").with("pid", done.pid);
-  run_->deadline = shared_.now + timeout_or_default(run_->running_plan->activation_timeout_s);
+  run_->stuck_at = instant_never;
   check_activation();  // Check now, because the process may have registered before its start was reported.
 }
 
@@ -246,6 +271,7 @@ void server::configure_check() {
 
 void server::fail_start(const error& cause) {
   is_start_requested_ = false;
+  start_deadline_ = instant_never;
   for (const auto& waiter : std::exchange(start_waiters_, {})) shared_.answer(waiter.requester, fail(cause));
 }
 
@@ -282,6 +308,7 @@ void server::delay_restart() {
 // --- Results of file and process operations, and of remote calls ---
 
 void server::handle(const action_done& done) {
+  effects_.actions->note_done(shared_.now);
   if (const auto waiter = host_waiters_.extract(done.ticket)) {
     const auto& [requester, new_is_enabled] = waiter.mapped();
     if (new_is_enabled && !done.failure) set_enabled(*new_is_enabled);
@@ -389,7 +416,14 @@ instant server::next_deadline() const noexcept {
       proof_.is_pending() && is_active() ? *run_->activation_time + server_start_period : instant_never;
   return std::min({run_ ? std::min(run_->next_deadline(), health_.next_deadline(*run_)) : instant_never,
                    proof_.next_deadline(), if_ahead(proven_at), if_ahead(shared_.drained_at.value_or(instant_never)),
-                   restart_at_.value_or(instant_never), disabled_until_.value_or(instant_never)});
+                   restart_at_.value_or(instant_never), disabled_until_.value_or(instant_never), if_ahead(stuck_at()),
+                   if_ahead(health_.output_deadline())});
+}
+
+instant server::stuck_at() const noexcept {
+  // Never give up on a spawn before its deadline. The node might exit, and the process might still start.
+  if (step_ == step::spawning) return run_->stuck_at;
+  return std::min({effects_.actions->stuck_at(patience()), start_deadline_, run_ ? run_->stuck_at : instant_never});
 }
 
 std::optional<result<void>> server::proof_verdict() const {
@@ -419,6 +453,7 @@ node_protocol::server_status server::status() const {
                         .starts = history_.starts,
                         .install_failure = held_plan_ ? install_failure() : installed_.reported_failure,
                         .is_withdrawn = proof_.is_withdrawn()};
+  if (step_ == step::installing && is_stuck()) snapshot.condition.install_failure = stuck_text;
   health_.describe(run_, snapshot);
   if (run_ && !history_.start_warning.empty()) {
     snapshot.warning.text.append(snapshot.warning.text.empty() ? "" : "; ").append(history_.start_warning);
@@ -426,7 +461,7 @@ node_protocol::server_status server::status() const {
   snapshot.ends = history_.ends;
   snapshot.port = {history_.last_start.port, history_.last_start.more_ports};
   snapshot.starts_on_demand = starts_on_demand() && !shared_.is_stopping;
-  snapshot.activation_timeout = timeout_or_default(desired_plan_->activation_timeout_s);
+  snapshot.activation_timeout = activation_timeout();
   snapshot.deactivation_timeout =
       pid != 0 ? run_->deactivation_timeout : timeout_or_default(desired_plan_->deactivation_timeout_s);
   const auto& proxies = run_ ? run_->registered.adapters : foreign_adapters_;

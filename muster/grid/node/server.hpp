@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -22,8 +23,15 @@ namespace muster::grid_node {
 /// So a server never has two processes, and no data is erased while a process uses it. "Map the user" finds the
 /// operating system account for the `user` in the server's descriptor. server_adoption.cpp implements adoption, and
 /// server_commands.cpp the requests of replicas.
+///
+/// Any step can hang in a file system. The server is then *stuck*: its callers get an error, and the node no longer
+/// waits for it. The step itself stays pending, so that no later step can overtake it.
 class server {
  public:
+  static constexpr const char* stuck_text =
+      "the node is stuck in an operation on the server's files or processes; check the disks and network mounts that "
+      "the server uses";
+
   /// `directory` describes the server's directory as the node found it at startup; a new server has only the id. If an
   /// earlier node process has left the server running, this adopts it, or else stops it.
   server(const found_server& directory, context& shared);
@@ -88,6 +96,7 @@ class server {
   }
   /// Whether the server has no process, and no `host_action` (an operation on files or processes) is pending for it.
   [[nodiscard]] bool is_idle() const noexcept;
+  [[nodiscard]] bool is_stuck() const noexcept { return shared_.now >= stuck_at(); }
 
  private:
   enum class step : std::uint8_t { none, erasing, erasing_all, mapping, installing, spawning };
@@ -130,6 +139,7 @@ class server {
 
   void handle_deadlines();
   void time_out_activation();
+  void release_callers();
   void require_new_process();
   void stop_if_due();
   void take_next_step();
@@ -167,6 +177,14 @@ class server {
            shared_.now >= shared_.drained_at.value_or(instant_never);
   }
   [[nodiscard]] auto& adapters() noexcept { return run_ ? run_->registered.adapters : foreign_adapters_; }
+  [[nodiscard]] instant stuck_at() const noexcept;
+  [[nodiscard]] duration activation_timeout() const noexcept {
+    return timeout_or_default(desired_plan_ ? desired_plan_->activation_timeout_s : 0);
+  }
+  /// How long one action may take. An installation may have to change the owner of a large directory tree.
+  [[nodiscard]] duration patience() const noexcept {
+    return std::max(node_protocol::disk_patience, activation_timeout());
+  }
   [[nodiscard]] duration timeout_or_default(std::int32_t seconds) const noexcept;
 
   const server_effects effects_;
@@ -180,6 +198,8 @@ class server {
   bool is_disabled_{false};                ///< an administrator has disabled the server
   std::optional<instant> disabled_until_;  ///< set while the server is disabled because of a failure
   bool is_start_requested_{false};
+  /// The end of the activation timeout while a requested start waits for earlier steps. `run_` then takes it over.
+  instant start_deadline_{instant_never};
   std::vector<start_waiter> start_waiters_;
   std::vector<caller> stop_waiters_;
   std::map<std::uint64_t, host_waiter> host_waiters_;  ///< the requests that wait for an action, by its ticket

@@ -39,6 +39,7 @@ void server::handle(const node_protocol::start_server& /*command*/, const caller
 
 void server::wait_for_start(start_waiter waiter) {
   if (state() == server_state::activation_timed_out) {
+    if (step_ == step::spawning) return shared_.answer(waiter.requester, fail(errc::timed_out, "{}", stuck_text));
     return shared_.answer(
         waiter.requester,
         fail(errc::timed_out,

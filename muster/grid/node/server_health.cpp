@@ -15,6 +15,7 @@ constexpr duration probation_min = std::chrono::seconds{10};
 constexpr duration probation_max = std::chrono::minutes{10};
 /// How long a server keeps its last health status while the node cannot run its check.
 constexpr duration unchecked_time_max = std::chrono::minutes{1};
+constexpr duration output_wait_max = std::chrono::seconds{2};
 
 }  // namespace
 
@@ -72,7 +73,8 @@ void server_health::record_failure(const process_run& run, std::string cause, st
   if (last_failure_.cause != cause) last_failure_.output.clear();
   last_failure_.cause = std::move(cause);
   last_failure_.time_ms = effects_.shared.wall_clock_ms();
-  output_ticket_ = output_ticket;
+  // An earlier read may still hang. Then keep its deadline, or a server that keeps crashing would get no verdict.
+  if (std::exchange(output_ticket_, output_ticket) == 0) output_due_at_ = effects_.now() + output_wait_max;
 }
 
 void server_health::take_error_output(const call_done& done) {
@@ -87,7 +89,7 @@ void server_health::reset_failure_count() noexcept {
 }
 
 std::optional<result<void>> server_health::failure_verdict() const {
-  if (output_ticket_ != 0) return std::nullopt;
+  if (effects_.now() < output_deadline()) return std::nullopt;
   return result<void>{fail(errc::unavailable, "{}", last_failure_.cause)};
 }
 

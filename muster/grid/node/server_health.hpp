@@ -33,8 +33,9 @@ class server_health {
   void reset_failure_count() noexcept;
 
   /// The last failure, as the answer to `prove_server`. Nullopt while the server's error output is being read, so that
-  /// the replica gets the output before the answer.
+  /// the replica gets the output before the answer, but only until `output_deadline`.
   [[nodiscard]] std::optional<result<void>> failure_verdict() const;
+  [[nodiscard]] instant output_deadline() const noexcept { return output_ticket_ != 0 ? output_due_at_ : instant{}; }
   /// Whether an active process passes its check. Nullopt while that is undecided.
   [[nodiscard]] std::optional<result<void>> check_verdict(const process_run& run) const;
   /// Whether the program may still be starting: its configured check has not passed yet, or its grace period is not
@@ -83,6 +84,7 @@ class server_health {
   std::uint32_t failure_count_{0};
   duration probation_{};  ///< how long the next process must be active before the failure count is reset
   std::uint64_t output_ticket_{0};
+  instant output_due_at_{};
 };
 
 }  // namespace muster::grid_node

@@ -93,6 +93,12 @@ class test_node {
     core.handle_action_done({.ticket = drain_tickets_.at(finished_drains_++), .failure = std::move(failure)}, now);
     turn();
   }
+  /// Ends the hang that `hanging_step` has caused, and performs the actions that have waited.
+  void recover() {
+    hanging_step.clear();
+    for (const auto& action : std::exchange(hung_actions, {})) perform(action);
+    turn();
+  }
   void advance_time(duration time) {
     const auto end_time = now + time;
     while (core.next_deadline() <= end_time) {
@@ -151,6 +157,8 @@ class test_node {
   node core;
   link_id link;              ///< the connection that `receive`, `ask`, `outcome` and `reported` use
   std::string failing_step;  ///< the name of an action that should fail, such as "spawn"
+  std::string hanging_step;  ///< the name of an action that hangs until `recover`, as do the server's later actions
+  std::vector<host_action> hung_actions;
   std::optional<node_protocol::known_grid> stored_grid;
   node_protocol::stored_plans plans;
   std::vector<remote_call> calls;
@@ -181,6 +189,7 @@ class test_node {
     if (const auto* spawn = std::get_if<spawn_process>(&action.content); spawn && !spawn->plan->user.empty()) {
       step += ":" + spawn->plan->user;
     }
+    if (!hanging_step.empty() && (step == hanging_step || !hung_actions.empty())) return hung_actions.push_back(action);
     if (step.empty()) return core.handle_action_done(done, now);  // `note_registration`
     if (step == failing_step) done.failure = error{errc::io_error, "cannot " + step};
     steps_.push_back(step);

@@ -145,18 +145,16 @@ void file_reader::read_error_output(const descriptor::server_plan& plan, bool al
 
 void file_reader::post(const std::filesystem::path& path, chunk_source read,
                        const node_protocol::inspection_done& done) {
-  if (++waiting_reads_ > waiting_reads_max) {
-    --waiting_reads_;
-    return done(
-        fail(errc::limit_exceeded,
-             "{} file reads are already waiting, which is the limit; try again later, and check for a hanging disk",
-             waiting_reads_max));
+  // The limit applies to each file, so that a file that hangs does not use up the reads of the others.
+  if (jobs_.length_of(path) >= waiting_reads_max) {
+    return done(fail(errc::limit_exceeded,
+                     "{} reads are already waiting for this file, which is the limit; check for a hanging disk",
+                     waiting_reads_max));
   }
   // Give each directory its own *lane* (a group of jobs that may occupy only a few threads), so that a directory on a
   // hanging file system cannot block all threads.
-  jobs_.post(/*queue=*/path, /*lane=*/path.parent_path(), [this, read = std::move(read), done] {
+  jobs_.post(/*queue=*/path, /*lane=*/path.parent_path(), [read = std::move(read), done] {
     auto chunk = read();
-    --waiting_reads_;
     chunk ? done(node_protocol::inspection_result{*std::move(chunk)}) : done(fail(chunk.error()));
   });
 }

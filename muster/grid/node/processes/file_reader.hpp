@@ -1,6 +1,5 @@
 #pragma once
 
-#include <atomic>
 #include <filesystem>
 #include <functional>
 #include <string>
@@ -43,7 +42,6 @@ class file_reader {
 
   void post(const std::filesystem::path& path, chunk_source read, const node_protocol::inspection_done& done);
 
-  std::atomic<std::size_t> waiting_reads_{0};
   job_queues jobs_;
 };
 

@@ -1,6 +1,8 @@
 #include "muster/grid/node/processes/job_queues.hpp"
 
+#include <algorithm>
 #include <chrono>
+#include <utility>
 
 namespace muster::os {
 
@@ -20,6 +22,11 @@ void job_queues::post(const std::string& queue, std::string lane, task work) {
   if (was_empty) enter_lane(it);
 }
 
+std::size_t job_queues::length_of(const std::string& queue) {
+  const std::lock_guard lock{mutex_};
+  return queues_.contains(queue) ? queues_.at(queue).size() : 0;
+}
+
 void job_queues::stop() {
   {
     const std::lock_guard lock{mutex_};
@@ -36,13 +43,27 @@ bool job_queues::add_thread() {
 }
 
 void job_queues::enter_lane(queue_map::iterator queue) {
-  lane_state& lane = lanes_[queue->second.front().lane];
-  if (lane.admitted == lane_width) {
+  const std::string& name = queue->second.front().lane;
+  lane_state& lane = lanes_[name];
+  if (lane.admitted == lane.width) {
     lane.waiting.push_back(queue);
+    if (!lane.is_watched) lane.is_watched = threads_.start([this, name] { widen_while_stalled(name); });
     return;
   }
   ++lane.admitted;
   make_runnable(queue);
+}
+
+void job_queues::widen_while_stalled(const std::string& name) {
+  std::unique_lock lock{mutex_};
+  lane_state& lane = lanes_.at(name);
+  while (!lane.waiting.empty()) {
+    if (lane.progress.wait_for(lock, std::chrono::seconds{1}) == std::cv_status::no_timeout) continue;
+    lane.width = std::min(2 * lane.width, threads_max);
+    for (const auto queue : std::exchange(lane.waiting, {})) enter_lane(queue);
+  }
+  lane.is_watched = false;
+  if (lane.admitted == 0) lanes_.erase(name);
 }
 
 void job_queues::make_runnable(queue_map::iterator queue) {
@@ -57,7 +78,8 @@ void job_queues::finish_first_job(queue_map::iterator queue) {
   if (auto& waiting = lane->second.waiting; !waiting.empty()) {
     make_runnable(waiting.front());
     waiting.pop_front();
-  } else if (--lane->second.admitted == 0) {
+    lane->second.progress.notify_one();
+  } else if (--lane->second.admitted == 0 && !lane->second.is_watched) {
     lanes_.erase(lane);
   }
   queue->second.pop_front();

@@ -16,12 +16,13 @@ namespace muster::os {
 
 /// Runs jobs that may block. Jobs of one *queue* run one at a time, in the order of posting. Each job also names a
 /// *lane*: the resource that the job may wait for, such as a directory. At most `lane_width` jobs of one lane run at a
-/// time, so a slow resource cannot occupy all threads. Threads are added on demand, and end when they are idle. Any
-/// thread may post.
+/// time, so a slow resource cannot occupy all threads. Jobs that hang must not block the other queues of their lane, so
+/// the lane's width doubles for each second in which queues wait and no job finishes. Threads are added on demand, and
+/// end when they are idle. Any thread may post.
 class job_queues {
  public:
   static constexpr std::size_t lane_width = 4;
-  static constexpr std::size_t threads_max = 32;
+  static constexpr std::size_t threads_max = 1024;
 
   job_queues() = default;
   job_queues(const job_queues&) = delete;
@@ -31,6 +32,8 @@ class job_queues {
   /// Starts one permanent thread, so that jobs run even when the process cannot create more threads.
   [[nodiscard]] result<void> start();
   void post(const std::string& queue, std::string lane, task work);
+  /// The number of the queue's jobs that wait or run.
+  [[nodiscard]] std::size_t length_of(const std::string& queue);
   /// Waits for the posted jobs, and drops jobs that are posted later. A job must not call `stop`.
   void stop();
 
@@ -42,12 +45,16 @@ class job_queues {
   /// The jobs of each queue, by the queue's name. A job stays at the front of its queue while it runs.
   using queue_map = std::map<std::string, std::list<job>>;
   struct lane_state {
+    std::size_t width{lane_width};
     std::size_t admitted{0};  ///< jobs that are runnable or running
     /// The queues whose first job must wait because this lane has reached its limit of concurrent jobs.
     std::list<queue_map::iterator> waiting;
+    bool is_watched{false};  ///< a thread runs `widen_while_stalled`, and needs this lane to stay
+    std::condition_variable progress;
   };
 
   void run_jobs();
+  void widen_while_stalled(const std::string& name);
   // The caller of the following functions must hold the mutex.
   bool add_thread();
   void enter_lane(queue_map::iterator queue);

@@ -43,5 +43,19 @@ TEST(job_queues, do_not_let_a_blocked_lane_delay_another) {
   EXPECT_TRUE(tests::eventually([&] { return has_quick_job_run && slow_jobs_started == job_queues::lane_width; }));
 }
 
+TEST(job_queues, do_not_let_hanging_jobs_block_the_other_queues_of_their_lane) {
+  std::mutex dead_mount;
+  std::atomic<bool> has_quick_job_run{false};
+  job_queues jobs;
+  ASSERT_TRUE(jobs.start());
+  const std::lock_guard blocked{dead_mount};
+  for (std::size_t i = 0; i < 3 * job_queues::lane_width; ++i) {
+    jobs.post(std::to_string(i), "lane", [&] { const std::lock_guard waiting{dead_mount}; });
+  }
+  jobs.post("other", "lane", [&] { has_quick_job_run = true; });
+  EXPECT_TRUE(tests::eventually([&] { return has_quick_job_run.load(); }));
+  EXPECT_EQ(jobs.length_of("0"), 1U);
+}
+
 }  // namespace
 }  // namespace muster::os

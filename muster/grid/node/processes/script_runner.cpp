@@ -58,6 +58,7 @@ void script_runner::run(script_request request, const std::function<void(const r
 }
 
 result<script_result> script_runner::run_to_end(const script_request& request) const {
+  const auto deadline = now() + request.timeout;
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) {
     return fail(errc::limit_exceeded, "cannot create a pipe for the script's output: {}", system_message(errno));
@@ -69,7 +70,7 @@ result<script_result> script_runner::run_to_end(const script_request& request) c
   if (!user) return fail(user.error());
 
   auto protection = tools_.reaper.protect_new_child();
-  const auto child = tools_.launcher.launch_command(request.command, *user, std::move(for_child));
+  const auto child = tools_.launcher.launch_command(request.command, *user, std::move(for_child), deadline);
   if (!child) return fail(child.error());
   const auto running = process::open(child->pid);
   const auto claim = tools_.reaper.claim_exit(child->pid);
@@ -79,8 +80,7 @@ result<script_result> script_runner::run_to_end(const script_request& request) c
   std::array<pollfd, 2> watched{{{running ? running->fd() : -1, POLLIN, 0}, {output.get(), POLLIN, 0}}};
   auto& [end, pipe] = watched;
   // Wait for the command to exit, not for the pipe to close, because a child of the command may keep the pipe open.
-  for (const auto deadline = now() + request.timeout;
-       running && end.revents == 0 && !is_stopping_ && now() < deadline;) {
+  while (running && end.revents == 0 && !is_stopping_ && now() < deadline) {
     if (::poll(watched.data(), watched.size(), script_poll_interval_ms) <= 0 || pipe.revents == 0) continue;
     if (!read_script_output(pipe.fd, out.output, request.output_bytes_max)) pipe.fd = -1;
   }

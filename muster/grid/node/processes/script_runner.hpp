@@ -24,7 +24,7 @@ struct process_tools {
 struct script_request {
   std::vector<std::string> command{};  ///< the program and its arguments; not empty
   std::string user{};                  ///< the account to run as; it works like `user` in a server's descriptor
-  duration timeout{};
+  duration timeout{};                  ///< includes the time to start the command
   std::size_t output_bytes_max{0};
 };
 

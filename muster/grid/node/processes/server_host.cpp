@@ -44,6 +44,13 @@ std::string lane_of(const grid_node::store_revocations&) { return "sync"; }
 std::string lane_of(const grid_node::signal_process&) { return process_lane; }
 std::string lane_of(const grid_node::note_registration&) { return process_lane; }
 
+/// Names the queue after the paths to check, so that a hanging check does not block a plan that avoids the hanging
+/// path.
+std::string check_queue_of(const descriptor::server_plan& plan) {
+  return fmt::format("/check/{} {} {} {}", plan.id, plan.executable, plan.working_directory,
+                     descriptor::properties_of(plan)(descriptor::environment_file_property));
+}
+
 tl::unexpected<error> property_error(std::string_view property, const std::filesystem::path& value,
                                      const error& cause) {
   return fail(cause.code, "{}={}: {}", property, value.string(), cause.message);
@@ -117,8 +124,8 @@ class server_host::parts {
 
   void perform(grid_node::host_action action) {
     // A preflight check has its own queue, so that a hanging file system does not delay the server's signals.
-    const bool is_check = std::holds_alternative<grid_node::check_spawn>(action.content);
-    const std::string queue = is_check ? "/check/" + action.server : action.server;
+    const auto* check = std::get_if<grid_node::check_spawn>(&action.content);
+    const std::string queue = check != nullptr ? check_queue_of(*check->plan) : action.server;
     std::string lane = std::visit([](const auto& content) { return lane_of(content); }, action.content);
     jobs_.post(queue, std::move(lane), [this, queued = std::move(action)] { handlers_.done(execute(queued)); });
   }
@@ -314,7 +321,7 @@ class server_host::parts {
 
     const auto mark = mark_for(node_.servers, server);
     const auto protection = processes_.reaper().protect_new_child();
-    const auto child = launcher_.launch(filled_in, *user, files_.configuration_path(server), mark);
+    const auto child = launcher_.launch(filled_in, *user, files_.configuration_path(server), mark, action.deadline);
     if (!child) return fail(child.error());
     auto outcome = process::open(child->pid).and_then([&](process running) {
       const process_family::description described{mark, failure_hint(plan, *child), plan.deactivation_timeout_s,

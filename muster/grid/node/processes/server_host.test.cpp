@@ -11,6 +11,7 @@
 
 #include "muster/grid/node/processes/process.hpp"
 #include "muster/grid/node/processes/server_host.test.hpp"
+#include "muster/os/clock.hpp"
 #include "muster/os/signals.hpp"
 #include "tests/support/sanitized.hpp"
 
@@ -194,6 +195,11 @@ TEST_F(hosted_process, is_found_even_if_its_node_was_killed_while_starting_it) {
   for (const auto& found : host->found_servers()) {
     if (found.pid != 0) signal_and_wait("KILL", found.id);
   }
+  EXPECT_FALSE(has_children());
+}
+
+TEST_F(hosted_process, is_not_started_by_a_job_that_has_missed_its_deadline) {
+  EXPECT_THAT(perform("s", grid_node::spawn_process{configured(sleeper), now()}), testing::HasSubstr("in time"));
   EXPECT_FALSE(has_children());
 }
 

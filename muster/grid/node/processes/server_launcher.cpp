@@ -94,7 +94,8 @@ result<file_descriptor> server_launcher::open_output(const descriptor::server_pl
 }
 
 result<spawned_process> server_launcher::launch(const descriptor::server_plan& plan, const std::optional<account>& user,
-                                                const std::string& configuration, std::uint64_t mark) const {
+                                                const std::string& configuration, std::uint64_t mark,
+                                                instant deadline) const {
   if (plan.executable.empty()) {
     return fail(errc::invalid_argument, "the server's descriptor names no executable; set its `exe` attribute");
   }
@@ -139,14 +140,15 @@ result<spawned_process> server_launcher::launch(const descriptor::server_plan& p
       .open_files = server_file_limit_,
       .mark = mark,
       .configuration = configuration,
+      .deadline = deadline,
   });
   if (child) child->warning = from_file->warning;
   return child;
 }
 
 result<spawned_process> server_launcher::launch_command(const std::vector<std::string>& command,
-                                                        const std::optional<account>& user,
-                                                        file_descriptor output) const {
+                                                        const std::optional<account>& user, file_descriptor output,
+                                                        instant deadline) const {
   const auto variables = environment_of_program(user, "/");
   ::fchmod(output.get(), DEFFILEMODE);  // let the command open /dev/stderr under any user
   auto errors = copy_of(output);
@@ -161,6 +163,7 @@ result<spawned_process> server_launcher::launch_command(const std::vector<std::s
       .standard_output = std::move(output),
       .standard_error = std::move(errors),
       .open_files = server_file_limit_,
+      .deadline = deadline,
   });
 }
 

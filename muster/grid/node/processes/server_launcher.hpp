@@ -37,13 +37,14 @@ class server_launcher {
   [[nodiscard]] result<void> check_open_file_limit(std::size_t running_servers) const;
 
   /// Starts the server's process. `configuration` is the path for --Ice.Config. `mark` is the number that tags the
-  /// server's processes (process_mark.hpp).
+  /// server's processes (process_mark.hpp). No process starts after `deadline`.
   [[nodiscard]] result<spawned_process> launch(const descriptor::server_plan& plan, const std::optional<account>& user,
-                                               const std::string& configuration, std::uint64_t mark) const;
+                                               const std::string& configuration, std::uint64_t mark,
+                                               instant deadline) const;
   /// Starts a command in `/`, with the environment of a non-Ice program. Its stdout and stderr go to the pipe `output`.
   [[nodiscard]] result<spawned_process> launch_command(const std::vector<std::string>& command,
-                                                       const std::optional<account>& user,
-                                                       file_descriptor output) const;
+                                                       const std::optional<account>& user, file_descriptor output,
+                                                       instant deadline) const;
   /// Fails if the user cannot access the program, the working directory or the environment file. Starts nothing.
   [[nodiscard]] result<void> check_paths(const descriptor::server_plan& plan, const std::optional<account>& user) const;
   /// Waits until all output that the programs have written so far has reached their files.

@@ -12,8 +12,10 @@
 #include <cerrno>
 #include <csignal>
 #include <cstdint>
+#include <ctime>
 
 #include "muster/grid/node/processes/core_dump_guard.hpp"
+#include "muster/os/clock.hpp"
 #include "muster/os/thread_start.hpp"
 
 namespace muster::os {
@@ -56,6 +58,7 @@ class child_setup {
 
  private:
   [[noreturn, gnu::noinline]] void run() const {
+    if (request_.deadline != instant_never) die_at_deadline();
     leave_terminal_and_group();
     if (const rlimit mark{request_.mark, RLIM_INFINITY}; request_.mark != 0) ::setrlimit(RLIMIT_LOCKS, &mark);
     if (!redirect_output()) give_up(spawn_step::streams);
@@ -75,6 +78,21 @@ class child_setup {
     reset_signals();
     execute();
     give_up(spawn_step::execute);
+  }
+
+  /// Makes the kernel kill the child at the deadline, because the parent's thread is suspended while the child hangs in
+  /// chdir or exec. A successful exec deletes the timer. If there can be no timer, `spawn` kills the child afterwards.
+  void die_at_deadline() const {
+    sigevent action{};
+    action.sigev_notify = SIGEV_SIGNAL;
+    action.sigev_signo = SIGKILL;
+    int timer = 0;
+    if (::syscall(SYS_timer_create, CLOCK_MONOTONIC, &action, &timer) != 0) return;
+    // The kernel's `itimerspec`: no interval, and then the seconds and nanoseconds of the expiry.
+    const auto time_ns = std::chrono::nanoseconds{request_.deadline.time_since_epoch()}.count();
+    const std::array<long, 4> expiry{0, 0, static_cast<long>(time_ns / std::nano::den),
+                                     static_cast<long>(time_ns % std::nano::den)};
+    ::syscall(SYS_timer_settime, timer, TIMER_ABSTIME, expiry.data(), nullptr);
   }
 
   /// Detaches the child from the terminal and gives it its own process group. Prefers `setpgid` to `setsid`, because a
@@ -199,7 +217,12 @@ result<spawned_process> spawn(const spawn_request& request) {
     }
     out.can_read_configuration = false;
   }
-  return out;
+  if (now() < request.deadline) return out;
+  // The timer may have killed the child, or the exec may have succeeded just in time. Make the outcome certain.
+  for (const pid_t target : {out.pid, -out.pid}) ::kill(target, SIGKILL);
+  ::waitpid(out.pid, nullptr, 0);
+  return fail(errc::timed_out, "cannot execute '{}' in time; check the disks and network mounts that it uses",
+              request.arguments.front());
 }
 
 }  // namespace muster::os

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
 #include "muster/grid/node/processes/account.hpp"
 #include "muster/os/file.hpp"
@@ -29,7 +30,8 @@ struct spawn_request {
   /// lock on the data directory, and holds it until it has its mark. So even if the daemon is killed during `spawn`,
   /// the next daemon finds the child.
   std::uint64_t mark{};
-  std::string configuration{};  ///< path of the configuration file; the child tests whether it can read the file
+  std::string configuration{};      ///< path of the configuration file; the child tests whether it can read the file
+  instant deadline{instant_never};  ///< the program does not start after this time, even if this process has exited
 };
 
 struct spawned_process {
@@ -40,8 +42,9 @@ struct spawned_process {
 
 /// Starts a process and returns when its exec has succeeded. The process has a process group of its own, no controlling
 /// terminal, default signal handling, /dev/null as its input and no open file but the standard streams. The caller must
-/// reap it. After a failure no process is left. The error is `limit_exceeded` if no process could be created. Otherwise
-/// it is `unavailable`, and names the step that failed. Any thread may call `spawn`.
+/// reap it. After a failure no process is left. The error is `limit_exceeded` if no process could be created, and
+/// `timed_out` after the deadline. Otherwise it is `unavailable`, and names the step that failed. Any thread may call
+/// `spawn`. Some file systems keep even a killed child waiting, so the call can outlast its deadline.
 [[nodiscard]] result<spawned_process> spawn(const spawn_request& request);
 
 }  // namespace muster::os
