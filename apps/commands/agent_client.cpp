@@ -20,7 +20,6 @@
 #include "muster/config/endpoint_text.hpp"
 #include "muster/config/ip_network.hpp"
 #include "muster/config/number_text.hpp"
-#include "muster/curl/http_client.hpp"
 #include "muster/grid/catalog/release.hpp"
 #include "muster/grid/front_end/api/texts.hpp"
 #include "muster/grid/front_end/root_token.hpp"
@@ -30,15 +29,13 @@
 namespace muster::apps {
 namespace {
 
-constexpr std::chrono::seconds agent_read_timeout{10};
-/// The timeout for a change. It is long, because a replica may wait for servers before it answers.
-constexpr std::chrono::seconds agent_change_timeout{300};
+/// The timeout for a request to an agent that works. It is long, because a replica may wait for servers.
+constexpr std::chrono::seconds agent_request_timeout{300};
 /// The timeout for a rollout. It is almost unlimited, because a rollout takes as long as its servers need.
 constexpr std::chrono::seconds agent_rollout_timeout = std::chrono::hours{24};
 
 std::chrono::seconds timeout_of(const api::request& asked) {
-  if (asked.method == "GET") return agent_read_timeout;
-  return api::waits_for_servers(asked.target) ? agent_rollout_timeout : agent_change_timeout;
+  return asked.method != "GET" && api::waits_for_servers(asked.target) ? agent_rollout_timeout : agent_request_timeout;
 }
 
 std::optional<std::int64_t> loopback_port_of(const std::string& url) {
@@ -76,7 +73,10 @@ result<agent_client> agent_client::connect(const config::property_map& propertie
   const auto access = client::find_agent({.address = std::string{config::value_of(properties, config::agent_property)}},
                                          "--agent and MUSTER_ADDR take");
   if (!access) return fail(access.error());
+  const auto timeouts = command_timeouts::of(properties);
+  if (!timeouts) return fail(timeouts.error());
   agent_client client;
+  client.watch_ = std::make_shared<peer_watch>("the agent at " + access->url, *timeouts);
   client.url_ = access->url;
   client.authority_file_ = access->ca_file;
   client.token_ = access->token;
@@ -145,7 +145,7 @@ result<api::response> agent_client::call(const api::request& asked) const {
               "the login or the token is not accepted any more; set MUSTER_TOKEN to a valid token");
 }
 
-result<api::response> agent_client::send(const api::request& asked) const {
+curl::http_call agent_client::call_for(const api::request& asked) const {
   curl::http_call request{.method = asked.method,
                           .url = url_ + asked.target,
                           .body = asked.body,
@@ -156,17 +156,48 @@ result<api::response> agent_client::send(const api::request& asked) const {
     request.headers["Authorization"] = "Bearer " + root_token_;
   }
   if (!login_.empty()) request.headers["Authorization"] = "Basic " + login_;
-  if (request.timeout == agent_rollout_timeout) request.interruption = silence_.get_token();
-  auto answer = curl::call_url(request);
+  return request;
+}
+
+result<curl::http_response> agent_client::await_answer(const api::request& asked) const {
+  const auto probe = [ping = call_for({"GET", "/api/v1/ping"})](duration timeout, const std::stop_token& stop) {
+    auto request = ping;
+    request.timeout = timeout;
+    request.interruption = stop;
+    // Count any answer but that of a stuck replica. In particular, a release before 0.9.0 answers 404.
+    const auto answer = curl::call_url(request);
+    return answer && answer->status != 504;
+  };
+  const auto call = [&](const std::stop_token& stop) {
+    auto request = call_for(asked);
+    request.interruption = stop;
+    return curl::call_url(request).map_error([&](const error& cause) {
+      if (cause.code != errc::outcome_unknown) return cause;
+      return error{cause.code, fmt::format("the agent at {} has not answered: {}", url_, cause.message)};
+    });
+  };
+  using enum peer_watch::request_kind;
+  if (asked.method != "GET") return watch_->await(change, probe, call);
+  // Repeat an unanswered read, because a server agent whose own replica hangs soon passes requests to another one.
+  // Reading a backup is the exception: each read consumes a part.
+  for (int attempt = 0; attempt < 2 && !asked.target.starts_with("/api/v1/backups/"); ++attempt) {
+    if (auto answer = watch_->await(hasty_read, probe, call); answer || answer.error().code != errc::outcome_unknown) {
+      return answer;
+    }
+  }
+  return watch_->await(read, probe, call);
+}
+
+result<api::response> agent_client::send(const api::request& asked) const {
+  auto answer = await_answer(asked);
   if (!answer) {
     const auto& [code, reason] = answer.error();
-    if (code == errc::outcome_unknown) std::stop_source{silence_}.request_stop();
     if (code == errc::invalid_argument) return fail(code, "cannot call the agent at {}: {}", url_, reason);
     if (code == errc::permission_denied) {
       return fail(errc::unavailable, "the agent at {} is not trusted ({}); set MUSTER_CACERT to the grid's ca.pem",
                   url_, reason);
     }
-    if (code != errc::unavailable) return fail(code, "the agent at {} has not answered: {}", url_, reason);
+    if (code != errc::unavailable) return fail(answer.error());
     return fail(code,
                 "no agent answers at {} ({}); start this machine's agent, or `muster agent --dev` for a trial, or give "
                 "--agent or --locator{}",
@@ -177,7 +208,9 @@ result<api::response> agent_client::send(const api::request& asked) const {
   boost::json::error_code ignored;
   auto refusal = boost::json::parse(response.body, ignored);
   if (const auto sentence = operate::field(refusal, "error"); !sentence.empty()) {
-    refusal.as_object()["error"] = sentence + "; set MUSTER_TOKEN to a valid token";
+    refusal.as_object()["error"] =
+        sentence + (login_.empty() ? "; set MUSTER_TOKEN to a valid token"
+                                   : "; check the value of -p/--password, or omit it to use a token");
     response.body = serialize_json(refusal);
   }
   return response;
@@ -229,7 +262,9 @@ result<grid_address> find_grid(std::string_view program, const property_argument
                                agent_client::need needs) {
   auto properties = load_tool_properties(program, arguments);
   if (!properties) return fail(properties.error());
-  grid_address found{*std::move(properties), /*agent=*/std::nullopt, arguments};
+  const auto timeouts = command_timeouts::of(*properties);
+  if (!timeouts) return fail(timeouts.error());
+  grid_address found{*std::move(properties), /*agent=*/std::nullopt, arguments, *timeouts};
   if (is_configured_for_ice(arguments, found.properties)) {
     if (found.properties.contains(config::agent_property)) {
       print_warning_once("--agent", "--agent is ignored, because Ice's configuration or --locator names a registry");

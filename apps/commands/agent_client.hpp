@@ -4,11 +4,12 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
-#include <stop_token>
 #include <string>
 #include <string_view>
 
+#include "apps/commands/peer_watch.hpp"
 #include "apps/common/configuration.hpp"
+#include "muster/curl/http_client.hpp"
 #include "muster/grid/front_end/api/messages.hpp"
 
 namespace muster::apps {
@@ -40,9 +41,8 @@ class agent_client {
   /// it.
   [[nodiscard]] static result<agent_client> connect(const config::property_map& properties, need needs = need::replica);
 
-  /// Sends the request and blocks until the answer or a timeout. A change that waits for servers has a timeout of 24
-  /// hours, so another thread should poll meanwhile: if a poll gets no answer, the change fails too. Once the
-  /// credentials are rejected, each call fails with `permission_denied`, and sends nothing.
+  /// Sends the request, and waits for the answer while the agent works; see `peer_watch`. Once the credentials are
+  /// rejected, each call fails with `permission_denied`, and sends nothing.
   [[nodiscard]] result<api::response> call(const api::request& asked) const;
   [[nodiscard]] const greeting& peer() const noexcept { return peer_; }
   [[nodiscard]] bool has_only_root_token() const noexcept { return !root_token_.empty(); }
@@ -53,6 +53,8 @@ class agent_client {
   agent_client() = default;
 
   [[nodiscard]] result<api::response> greet();
+  [[nodiscard]] curl::http_call call_for(const api::request& asked) const;
+  [[nodiscard]] result<curl::http_response> await_answer(const api::request& asked) const;
   [[nodiscard]] result<api::response> send(const api::request& asked) const;
   [[nodiscard]] bool has_credentials() const noexcept { return !token_.empty() || !login_.empty(); }
 
@@ -62,7 +64,7 @@ class agent_client {
   std::string root_token_;  ///< the content of the file `root-token`; read only if there is no other token and no login
   std::string login_;       ///< `user:password` in Base64; takes precedence over the token
   greeting peer_;
-  std::stop_source silence_;
+  std::shared_ptr<peer_watch> watch_;
   std::shared_ptr<std::atomic<bool>> is_rejected_{std::make_shared<std::atomic<bool>>(false)};
 };
 
@@ -71,6 +73,7 @@ struct grid_address {
   config::property_map properties;
   std::optional<agent_client> agent;  ///< absent if the command is configured to use Ice
   property_arguments arguments{};     ///< the part of `properties` that is on the command line
+  command_timeouts timeouts{};
 
   /// Returns the agent if applications can be changed through it. Returns null if the change must use Ice: the user has
   /// named a locator or a replica, the grid is older than 0.4.0, or the user is not an administrator at the agent but

@@ -1,11 +1,13 @@
 #include "apps/commands/registry_login.hpp"
 
+#include "apps/commands/operate/terminal.hpp"
 #include "apps/common/property_argument.hpp"
 #include "apps/common/unused_options.hpp"
 #include "muster/config/endpoint_text.hpp"
 #include "muster/grid/daemon/encrypted_key.hpp"
 #include "muster/grid/ice/locate/locator_failure.hpp"
 #include "muster/ice/base/client_communicator.hpp"
+#include "muster/os/clock.hpp"
 
 namespace muster::apps {
 namespace {
@@ -27,18 +29,24 @@ void warn_of_options_unused_by_ice(const property_arguments& arguments, const co
                         "on this command");
 }
 
+/// The error for a rejected login, if the user has given no password, so that the command has tried the agent's token.
+std::optional<error> error_without_login(const grid_address& grid) {
+  if (!grid.agent || grid.properties.contains("IceGridAdmin.Password")) return std::nullopt;
+  return error{
+      errc::permission_denied,
+      "this command needs an administrator: set MUSTER_TOKEN to a token from `muster token create NAME --right "
+      "admin`, or give --username and --password if the registry has a permissions verifier"};
+}
+
 }  // namespace
 
-result<ice::admin_client> registry_login::log_in() {
+result<void> registry_login::make_communicator() {
   if (!address()) return fail(address().error());
-  auto needs_admin =
-      fail(errc::permission_denied,
-           "this command needs an administrator: set MUSTER_TOKEN to a token from `muster token create NAME --right "
-           "admin`, or give --username and --password if the registry has a permissions verifier");
-  const auto& agent = address()->agent;
-  const bool lacks_login = agent && !address()->properties.contains("IceGridAdmin.Password");
   auto properties = address()->for_ice();
-  if (!properties) return lacks_login && !agent->peer().is_admin ? needs_admin : fail(properties.error());
+  if (!properties) {
+    const auto lacks_login = error_without_login(*address());
+    return fail(lacks_login && !address()->agent->peer().is_admin ? *lacks_login : properties.error());
+  }
   if (const auto usable = os::check_encrypted_key(*properties); !usable) return fail(usable.error());
   warn_of_options_unused_by_ice(properties_, *properties);
   // Allow messages of 256 MiB, because a large application can exceed Ice's default limit of 1 MiB.
@@ -55,8 +63,24 @@ result<ice::admin_client> registry_login::log_in() {
   if (!communicator_->getDefaultLocator()) {
     return fail(errc::invalid_argument, "no registry is specified; give --locator or the property Ice.Default.Locator");
   }
-  return ice::admin_client::log_in(communicator_.communicator(), purpose_, ice::admin_client::location::remote,
-                                   lacks_login ? std::optional{needs_admin.value()} : std::nullopt);
+  return {};
+}
+
+result<ice::admin_client> registry_login::log_in() {
+  if (const auto made = communicator_ ? result<void>{} : make_communicator(); !made) return fail(made.error());
+  const auto& timeouts = address()->timeouts;
+  set_peer_works(false);
+  auto pending = std::async(std::launch::async, [&] {
+    return ice::admin_client::log_in(communicator_.communicator(), purpose_, ice::admin_client::location::remote,
+                                     error_without_login(*address()),
+                                     {timeouts.failover(), timeouts.deadline() - os::now()});
+  });
+  if (pending.wait_for(timeouts.notice()) != std::future_status::ready) {
+    operate::announce_wait("waiting for a replica to accept the login");
+  }
+  auto client = pending.get();
+  if (client) set_peer_works(true);
+  return client;
 }
 
 const result<grid_address>& registry_login::address() {
@@ -64,9 +88,26 @@ const result<grid_address>& registry_login::address() {
   return *address_;
 }
 
-const result<ice::admin_client>& registry_login::client() {
-  if (!client_) client_.emplace(log_in());
-  return *client_;
+result<const ice::admin_client*> registry_login::client() {
+  return open().map([](const auto& current) { return &std::as_const(current->client); });
+}
+
+result<api::response> registry_login::call(const api::request& asked) {
+  using enum peer_watch::request_kind;
+  return ask(asked.method == "GET" ? read : change, [&](const auto& client) { return client.call(asked); });
+}
+
+result<std::shared_ptr<registry_login::session>> registry_login::open() {
+  const std::lock_guard lock{mutex_};
+  if (session_) return *session_;
+  return session_.emplace(log_in().map([this](ice::admin_client&& client) {
+    return std::shared_ptr<session>{new session{std::move(client), {"the registry", address()->timeouts}}};
+  }));
+}
+
+void registry_login::close(const std::shared_ptr<session>& lost) {
+  const std::lock_guard lock{mutex_};
+  if (session_ && session_->value_or(nullptr) == lost) session_.reset();
 }
 
 }  // namespace muster::apps

@@ -1,5 +1,8 @@
 #pragma once
 
+#include <atomic>
+#include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <utility>
@@ -21,10 +24,55 @@ class registry_login {
 
   /// Returns the grid's address. The first call looks it up, and later calls return the same result.
   [[nodiscard]] const result<grid_address>& address();
-  /// Logs in at the first call. If that fails, later calls return the same error.
-  [[nodiscard]] const result<ice::admin_client>& client();
+  /// The timeouts that the properties set, or the defaults if the grid was not found.
+  [[nodiscard]] command_timeouts timeouts() { return address() ? address()->timeouts : command_timeouts{}; }
+  /// Logs in at the first call. If that fails, later calls return the same error. The calls through this client are not
+  /// watched, so use only those that have a short timeout.
+  [[nodiscard]] result<const ice::admin_client*> client();
+
+  /// Passes the session to `call`, and waits for its result while the replica works; see `peer_watch`. Until the first
+  /// change, a read that gets no answer is repeated once after a new login, which may choose another replica. It is
+  /// thread-safe.
+  template <typename Call>
+  [[nodiscard]] std::invoke_result_t<Call, const ice::admin_client&> ask(peer_watch::request_kind kind,
+                                                                         const Call& call) {
+    if (kind == peer_watch::request_kind::change) has_sent_change_ = true;
+    if (const auto current = has_sent_change_ ? nullptr : open().value_or(nullptr)) {
+      auto answer = current->await(peer_watch::request_kind::hasty_read, call);
+      if (answer || !is_lost(answer.error())) return answer;
+      close(current);
+    }
+    return open().and_then([&](const auto& current) { return current->await(kind, call); });
+  }
+
+  /// Sends a request to `/api/v1/` with `ask`.
+  [[nodiscard]] result<api::response> call(const api::request& asked);
 
  private:
+  struct session {
+    ice::admin_client client;
+    peer_watch watch;
+
+    template <typename Call>
+    auto await(peer_watch::request_kind kind, const Call& call) {
+      const auto abort = [this] { client.abort(); };
+      const auto probe = [this, abort](duration timeout, const std::stop_token& stop) {
+        const std::stop_callback on_stop{stop, abort};
+        return client.works(timeout);
+      };
+      return watch.await(kind, probe, [&](const std::stop_token& stop) {
+        const std::stop_callback on_stop{stop, abort};
+        return call(client);
+      });
+    }
+  };
+
+  [[nodiscard]] static bool is_lost(const error& cause) {
+    return cause.code == errc::outcome_unknown || cause.code == errc::unavailable;
+  }
+  [[nodiscard]] result<std::shared_ptr<session>> open();
+  void close(const std::shared_ptr<session>& lost);
+  [[nodiscard]] result<void> make_communicator();
   [[nodiscard]] result<ice::admin_client> log_in();
 
   std::vector<std::pair<std::string, std::string>> properties_;
@@ -32,7 +80,9 @@ class registry_login {
   agent_client::need needs_;
   std::optional<result<grid_address>> address_;
   Ice::CommunicatorHolder communicator_;
-  std::optional<result<ice::admin_client>> client_;
+  std::atomic<bool> has_sent_change_{false};
+  std::mutex mutex_;  ///< guards `session_`
+  std::optional<result<std::shared_ptr<session>>> session_;
 };
 
 }  // namespace muster::apps

@@ -36,8 +36,10 @@ result<void> parse_options(CLI::App& app, std::string_view program, std::vector<
     if (rest.empty()) {
       return fail(errc::invalid_argument, "{}; {} --help shows what is allowed", exception.what(), program);
     }
-    const std::string& word = rest.front();
-    if (!word.starts_with("-")) return fail(errc::invalid_argument, "{}: {}", word, stray_message);
+    // Report an unknown option first, because its value looks like a stray argument or takes an operand's place.
+    const auto option = std::ranges::find_if(rest, [](const std::string& one) { return one.starts_with('-'); });
+    if (option == rest.end()) return fail(errc::invalid_argument, "{}: {}", rest.front(), stray_message);
+    const std::string& word = *option;
     const auto name = word.substr(0, word.find('='));
     auto meant = names_like(name, long_options_of(app));
     // Suggest --as for --user, which is what Docker and sudo call that option.
@@ -101,7 +103,7 @@ void add_connection_options(CLI::App& parser, std::vector<std::pair<std::string,
                       "Log in to this registry over Ice, instead of connecting to an agent.");
   add_property_option("-r,--replica", "REPLICA", "IceGridAdmin.Replica",
                       "Send the request to this replica. Default: the replica that the agent uses. Over Ice the "
-                      "default is the master, and reads fall back to a slave if the master is down.");
+                      "default is the master, and reads fall back to a slave if the master is down or hangs.");
   add_property_option("-u,--username", "NAME", "IceGridAdmin.Username",
                       "The administrator's user name. Default: muster.");
   add_property_option("-p,--password", "TEXT", "IceGridAdmin.Password",

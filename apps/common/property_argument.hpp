@@ -8,6 +8,7 @@ namespace muster::config {
 
 /// The name of the internal property in which a command stores the value of its option `--agent`.
 inline constexpr const char* agent_property = "Muster.Command.Agent";
+inline constexpr const char* timeout_property = "Muster.Command.Timeout";
 
 /// Reads a property from an argument `--Name=Value`. As in Ice, `--Name` alone means 1. Returns nullopt for an option
 /// such as `--daemon`: every property has a dot in its name, and no option does.

@@ -50,7 +50,7 @@ void warn_of_unused_among(const property_arguments& arguments, std::initializer_
 void warn_of_unused_except(const property_arguments& arguments, std::initializer_list<std::string_view> used,
                            std::string_view circumstance) {
   for (const auto& [name, value] : arguments) {
-    if (std::ranges::count(used, name) == 0) warn_of_unused(name, circumstance);
+    if (name != config::timeout_property && std::ranges::count(used, name) == 0) warn_of_unused(name, circumstance);
   }
 }
 

@@ -188,6 +188,15 @@ TEST(command_tree, a_typo_gets_a_suggestion) {
             "refused: muster ping: --x: no such option; muster ping --help lists the options");
 }
 
+TEST(command_tree, an_unknown_option_is_reported_before_any_other_mistake) {
+  for (const auto& page : command_pages()) {
+    if (page.related.size() > 1 || page.name == "muster help") continue;
+    for (const auto* arguments : {" --xyzzy", " --xyzzy 1", " a b c --xyzzy"}) {
+      EXPECT_THAT(outcome_of(page.name + arguments), HasSubstr("--xyzzy: no such option")) << page.name << arguments;
+    }
+  }
+}
+
 TEST(command_tree, a_manual_page_keeps_what_roff_would_change) {
   const command_page page{"muster a", "Do it.", ".x --y isn't `z`", {"muster a \\"}, {}, {"muster"}};
   EXPECT_EQ(man_page(page, "1.0"), R"(.TH MUSTER-A 1 "" "Muster 1.0" "User Commands"

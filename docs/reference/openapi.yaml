@@ -19,6 +19,12 @@ paths:
       summary: Who asks, with which right, and which replica answers
       x-right: read
       responses: {"200": {$ref: "#/components/responses/Caller"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/ping:
+    get:
+      operationId: pingReplica
+      summary: Answers once the replica has shown that it can work; while its disk hangs, it waits or answers 504
+      x-right: read
+      responses: {"200": {$ref: "#/components/responses/Internal"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/counters:
     get:
       operationId: getCounters
@@ -1128,6 +1134,7 @@ components:
         instance: {type: string}
         replica: {type: string}
         master: {type: [string, "null"]}
+        phase: {type: string, description: "As in /health"}
         version: {type: string, description: "Of this replica"}
         master_version: {type: [string, "null"]}
         requires_roles: {type: boolean}

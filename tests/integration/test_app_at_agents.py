@@ -80,9 +80,9 @@ class AppAtAgentsTest(unittest.TestCase):
         self.addCleanup(self.master.resume)
         freeze = f"until '{MUSTER}' servers list | grep -q slow; do :; done; kill -STOP {self.master.process.pid}"
         result = run("env", f"MUSTER_ADDR={self.master.address}", "sh", "-c",
-                     f"({freeze}) & '{MUSTER}' app add {self.file} --wait")
+                     f"({freeze}) & '{MUSTER}' app add {self.file} --wait --Muster.Command.Timeout=6s")
         self.assertEqual(result.returncode, 1)
-        self.assertRegex(result.stderr, "does not answer any more.*the change may have been made")
+        self.assertRegex(result.stderr, "has not responded.*outcome is unknown")
 
 
 if __name__ == "__main__":

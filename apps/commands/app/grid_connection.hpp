@@ -48,8 +48,8 @@ class grid_connection {
 /// `applications` reads from the agent's replica. The agent must outlive the connection.
 [[nodiscard]] std::unique_ptr<grid_connection> connect_by_http(const agent_client& agent,
                                                                ice::admin_client::purpose purpose);
-/// Returns a connection that uses `IceGrid::Admin`, so it works with IceGrid too. The session must outlive the
+/// Returns a connection that uses `IceGrid::Admin`, so it works with IceGrid too. The login must outlive the
 /// connection.
-[[nodiscard]] std::unique_ptr<grid_connection> connect_by_ice(const ice::admin_client& session);
+[[nodiscard]] std::unique_ptr<grid_connection> connect_by_ice(registry_login& login);
 
 }  // namespace muster::apps::app

@@ -6,47 +6,65 @@ namespace {
 
 class ice_connection final : public grid_connection {
  public:
-  explicit ice_connection(const ice::admin_client& session) : session_{session} {}
+  explicit ice_connection(registry_login& login) : login_{login} {}
 
-  result<std::vector<IceGrid::ApplicationInfo>> applications() override { return session_.applications(); }
-  [[nodiscard]] result<std::vector<std::string>> seen_nodes() const override { return session_.seen_nodes(); }
+  result<std::vector<IceGrid::ApplicationInfo>> applications() override {
+    return login_.ask(read, std::mem_fn(&ice::admin_client::applications));
+  }
+  [[nodiscard]] result<std::vector<std::string>> seen_nodes() const override {
+    return login_.ask(read, std::mem_fn(&ice::admin_client::seen_nodes));
+  }
   [[nodiscard]] result<IceGrid::ApplicationDescriptor> default_templates() const override {
-    return session_.default_templates();
+    return login_.ask(read, std::mem_fn(&ice::admin_client::default_templates));
   }
   [[nodiscard]] bool is_inactive(const std::string& server) const override {
-    return session_.server_state(server) == IceGrid::ServerState::Inactive;
+    return login_.ask(read, [&](const auto& session) { return session.server_state(server); }) ==
+           IceGrid::ServerState::Inactive;
   }
-  [[nodiscard]] int pid_of(const std::string& server) const override { return session_.server_pid(server).value_or(0); }
-  [[nodiscard]] result<api::response> call(const api::request& asked) const override { return session_.call(asked); }
+  [[nodiscard]] int pid_of(const std::string& server) const override {
+    return login_.ask(read, [&](const auto& session) { return session.server_pid(server); }).value_or(0);
+  }
+  [[nodiscard]] result<api::response> call(const api::request& asked) const override { return login_.call(asked); }
 
   [[nodiscard]] result<void> send(const catalog::change& change, const config::app_command_line& line,
                                   const std::string& rollout_id) const override {
-    using restarts = ice::admin_client::restarts;
-    using running_rollout = ice::admin_client::running_rollout;
-    if (const auto* removal = std::get_if<catalog::remove_application>(&change)) return session_.remove(removal->name);
     // Send a change with --allow-down or --stable through the API route. An old master then rejects these options,
     // whereas it would silently ignore them in an Ice context.
-    if (line.allows_down_nodes || !line.stable_time.empty()) return send_by_route(change, line, rollout_id);
+    if ((line.allows_down_nodes || !line.stable_time.empty()) &&
+        !std::holds_alternative<catalog::remove_application>(change)) {
+      return send_by_route(change, line, rollout_id);
+    }
+    const auto send = [&](const auto& session) { return send_to(session, change, line, rollout_id); };
+    return login_.ask(peer_watch::request_kind::change, send).map_error(with_advice_on_outcome);
+  }
+
+ private:
+  static constexpr auto read = peer_watch::request_kind::read;
+
+  static result<void> send_to(const ice::admin_client& session, const catalog::change& change,
+                              const config::app_command_line& line, const std::string& rollout_id) {
+    using restarts = ice::admin_client::restarts;
+    using running_rollout = ice::admin_client::running_rollout;
+    if (const auto* removal = std::get_if<catalog::remove_application>(&change)) return session.remove(removal->name);
     ice::admin_client::waiting wait;
     if (line.waits) wait.emplace();
     if (line.rolls) wait = line.delay.empty() ? api::restart_delay_default : line.delay;
     if (const auto* addition = std::get_if<catalog::add_application>(&change)) {
-      return session_.add(*addition->descriptor, wait);
+      return session.add(*addition->descriptor, wait);
     }
     const auto policy = line.restarts ? restarts::allowed : restarts::avoided;
-    return session_.sync(*std::get<catalog::sync_application>(change).descriptor,
-                         line.refuses_restarts ? restarts::refused : policy, wait,
-                         line.is_forced ? running_rollout::ended : running_rollout::spared, rollout_id);
+    return session.sync(*std::get<catalog::sync_application>(change).descriptor,
+                        line.refuses_restarts ? restarts::refused : policy, wait,
+                        line.is_forced ? running_rollout::ended : running_rollout::spared, rollout_id);
   }
 
- private:
-  const ice::admin_client& session_;
+  registry_login& login_;
 };
 
 }  // namespace
 
-std::unique_ptr<grid_connection> connect_by_ice(const ice::admin_client& session) {
-  return std::make_unique<ice_connection>(session);
+std::unique_ptr<grid_connection> connect_by_ice(registry_login& login) {
+  return std::make_unique<ice_connection>(login);
 }
 
 }  // namespace muster::apps::app

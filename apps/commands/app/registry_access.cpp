@@ -11,8 +11,8 @@ result<grid_connection*> registry_access::connect() {
   if (const auto* agent = login_->address() ? login_->address()->agent_for_changes() : nullptr) {
     login_->address()->warn_of_options_for_ice();
     connection_ = connect_by_http(*agent, purpose_);
-  } else if (const auto& session = login_->client()) {
-    connection_ = connect_by_ice(*session);
+  } else if (const auto session = login_->client()) {
+    connection_ = connect_by_ice(*login_);
   } else {
     return fail(session.error());
   }

@@ -71,10 +71,6 @@ result<void> with_progress(const std::function<result<boost::json::value>()>& li
   operate::show_progress({});
   const auto outcome = pending.get();
   if (outcome) return {};
-  if (!listed && listed.error().code == errc::outcome_unknown) {
-    return fail(errc::outcome_unknown,
-                "the master does not answer any more, so the outcome of the change is unknown; see `muster status`");
-  }
   auto message = outcome.error().message;
   std::ranges::replace(message, '\n', ' ');  // join the master's lines, one per failed server
   // Escape control characters, because the message may quote a server's output.

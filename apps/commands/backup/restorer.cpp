@@ -1,5 +1,4 @@
 #include <chrono>
-#include <future>
 #include <utility>
 
 #include "apps/commands/backup/restorer.hpp"
@@ -84,13 +83,7 @@ result<boost::json::value> send_application(const restore_step& step, const cata
 
 result<void> restore_application(const restore_step& step, const catalog::state& planned_from,
                                  const operate::api_client& master, bool allows_down) {
-  auto answer = std::async(std::launch::async, [&] {
-    return send_application(step, planned_from.find_application(step.subject), master, allows_down);
-  });
-  // A rollout has no timeout, so poll the master meanwhile. A poll without an answer also fails the waiting request.
-  while (answer.wait_for(std::chrono::seconds{2}) != std::future_status::ready)
-    (void)master.call("GET", {"counters"}, {{"at", "master"}});
-  const auto outcome = answer.get();
+  const auto outcome = send_application(step, planned_from.find_application(step.subject), master, allows_down);
   return outcome ? result<void>{}
                  : fail(outcome.error().code, "application '{}': {}", step.subject, outcome.error().message);
 }

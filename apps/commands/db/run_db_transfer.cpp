@@ -121,10 +121,11 @@ result<transfer::registry_data> read_source(const config::import_database& comma
     if (has_argument(properties, "Ice.Default.Locator")) warn_of_unused("--Ice.Default.Locator", "with --from-icegrid");
     properties.emplace_back("Ice.Default.Locator", command.source);
     registry_login login{std::move(properties), ice::admin_client::purpose::for_reading};
-    if (!login.client()) return fail(login.client().error());
+    const auto client = login.client();
+    if (!client) return fail(client.error());
     const auto proxies = ice::make_proxy_text_codec(communicator);
-    auto data = ice::read_registry(*login.client(), proxies);
-    auto taken = data ? move_survey::take(*login.client(), *data, proxies, command.stock_files) : fail(data.error());
+    auto data = ice::read_registry(**client, proxies);
+    auto taken = data ? move_survey::take(**client, *data, proxies, command.stock_files) : fail(data.error());
     if (!taken) return fail(taken.error());
     for (const auto& warning : taken->warnings) print_warning(import_program, warning);
     survey = *std::move(taken);

@@ -72,11 +72,14 @@ result<json::value> call_route(const route_caller& call, const std::string& meth
     target += fmt::format("{}{}={}", std::exchange(separator, '&'), key, api::percent_encode(value));
   }
   const auto answer = call({method, target, std::move(content)});
-  if (!answer) return fail(answer.error());
+  const auto fail_with = [&](const error& cause) {
+    return fail(method == "GET" ? cause : with_advice_on_outcome(cause));
+  };
+  if (!answer) return fail_with(answer.error());
   json::error_code damage;
   auto body = json::parse(answer->body, damage);
   if (damage) return fail(errc::corrupt, "the registry's answer is not JSON (HTTP status {})", answer->status);
-  if (answer->status != 200) return fail(code_of_refusal(body), "{}", with_version_hint(field(body, "error")));
+  if (answer->status != 200) return fail_with({code_of_refusal(body), with_version_hint(field(body, "error"))});
   return body;
 }
 
@@ -88,8 +91,6 @@ api_client::api_client(const pairs& properties, ice::admin_client::purpose use, 
     agent_ = &*grid->agent;
     grid->warn_of_options_for_ice();
     can_pass_to_master_ = agent_->peer().takes_changes && !agent_->peer().master.empty() && !names_replica_;
-  } else {
-    session_ = &login_.client();
   }
 }
 
@@ -115,9 +116,7 @@ result<json::value> api_client::find(std::initializer_list<std::string_view> pat
 }
 
 result<api::response> api_client::send(const api::request& asked) const {
-  if (agent_ != nullptr) return agent_->call(asked);
-  if (!*session_) return fail(session_->error());
-  return (*session_)->call(asked);
+  return agent_ != nullptr ? agent_->call(asked) : login_.call(asked);
 }
 
 result<std::string> send_change(const agent_client& agent, const catalog::change& change, const pairs& parameters) {

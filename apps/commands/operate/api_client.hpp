@@ -16,10 +16,10 @@ namespace json = boost::json;
 using pairs = config::operate_command_line::pairs;
 
 /// Calls the routes of `/api/v1/` through an agent, or over Ice if a locator is configured. Over Ice it calls the
-/// master, or a slave if there is no master. It is thread-safe.
+/// master, or another replica if no master works. It is thread-safe.
 class api_client {
  public:
-  /// Logs in. If that fails, each call returns the error.
+  /// If the login fails, each call returns the error.
   explicit api_client(const pairs& properties, ice::admin_client::purpose use = ice::admin_client::purpose::for_reading,
                       agent_client::need needs = agent_client::need::replica);
   /// Opens the connection that the command's row asks for.
@@ -34,17 +34,17 @@ class api_client {
   /// Whether a request can be forwarded to the master with `at=master`. This requires that the calls go to an agent,
   /// that the user has named no replica, and that the master supports the parameter.
   [[nodiscard]] bool can_pass_to_master() const { return can_pass_to_master_; }
+  [[nodiscard]] command_timeouts timeouts() const { return login_.timeouts(); }
   /// Whether the user has chosen the replica that answers.
   [[nodiscard]] bool names_replica() const { return names_replica_; }
 
  private:
   [[nodiscard]] result<api::response> send(const api::request& asked) const;
 
-  registry_login login_;
+  mutable registry_login login_;
   bool names_replica_{false};
   bool can_pass_to_master_{false};
-  const agent_client* agent_{};
-  const result<ice::admin_client>* session_{};  ///< the Ice session; null if `agent_` is used
+  const agent_client* agent_{};  ///< null if the calls go over Ice
 };
 
 using route_caller = std::function<result<api::response>(const api::request&)>;

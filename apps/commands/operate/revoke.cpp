@@ -8,6 +8,7 @@
 #include "apps/commands/operate/terminal.hpp"
 #include "apps/commands/operate/views.hpp"
 #include "apps/subcommands.hpp"
+#include "muster/os/clock.hpp"
 
 namespace muster::apps::operate {
 namespace {
@@ -16,10 +17,17 @@ namespace {
 /// them may have carried the request. The next attempt uses another connection.
 result<json::value> revoke_until_answered(const command_line& line) {
   constexpr int attempts_max = 10;
-  const auto revoke = [&] { return api_client{line}.call("POST", {"nodes", line.name, "revoke"}, line.parameters); };
+  auto deadline = instant_never;
+  const auto revoke = [&] {
+    const api_client registry{line};
+    auto answer = registry.call("POST", {"nodes", line.name, "revoke"}, line.parameters);
+    deadline = std::min(deadline, registry.timeouts().deadline());
+    return answer;
+  };
   auto answer = revoke();
   if (answer || answer.error().code != errc::outcome_unknown) return answer;
-  for (int attempt = 1; !answer && attempt < attempts_max && pause_while_read(std::chrono::milliseconds{500});
+  for (int attempt = 1;
+       !answer && attempt < attempts_max && os::now() < deadline && pause_while_read(std::chrono::milliseconds{500});
        ++attempt) {
     answer = revoke();
     if (!answer && answer.error().code == errc::permission_denied) break;

@@ -18,9 +18,6 @@
 namespace muster::apps::operate {
 namespace {
 
-/// How long to wait for a master to continue the rollout, for example after a failover.
-constexpr std::chrono::seconds successor_patience{60};
-
 void warn_of_left_out(const std::string& program, const json::value& update) {
   if (const auto servers = left_out_text(update); !servers.empty()) {
     print_warning(
@@ -92,9 +89,11 @@ result<void> rollout_follower::await_or_join(const std::function<result<void>()>
 }
 
 result<void> rollout_follower::follow(const error& refusal) {
-  std::optional<api_client> master;
+  std::optional<api_client> master{std::in_place, properties_, ice::admin_client::purpose::for_writing};
   std::string wait_reason;
-  for (auto deadline = os::now() + successor_patience; os::now() < deadline;) {
+  const auto timeouts = master->timeouts();
+  auto deadline = timeouts.deadline();
+  do {
     if (!master) master.emplace(properties_, ice::admin_client::purpose::for_writing);
     const auto found = master->call("GET", {"rollouts"}, {{"rollout", id()}, {"at", "master"}});
     if (!found && found.error().code == errc::permission_denied) {
@@ -121,7 +120,7 @@ result<void> rollout_follower::follow(const error& refusal) {
                               printable(found.error().message)));
     }
     if (found && field(record_, "running") == "true") {
-      deadline = os::now() + successor_patience;
+      deadline = timeouts.deadline();
       // Print why the rollout is waiting as a warning too, because the progress line appears only on a terminal and not
       // in a CI log.
       if (const auto reason = field(record_, "waiting");
@@ -134,14 +133,14 @@ result<void> rollout_follower::follow(const error& refusal) {
       master.reset();
     }
     std::this_thread::sleep_for(std::chrono::milliseconds{250});  // tidy: allow, because it polls another process
-  }
+  } while (os::now() < deadline);
   if (const auto reason = field(record_, "waiting"); !reason.empty()) {
     return fail(errc::outcome_unknown, "the rollout is unfinished: {}", printable(reason));
   }
   return fail(errc::outcome_unknown,
-              "this command has seen no master continue the rollout within {} s; the next master resumes it "
-              "automatically; see `muster status`",
-              successor_patience.count());
+              "this command has seen no master continue the rollout within {}, so its outcome is unknown; the next "
+              "master resumes it automatically; see `muster app rollouts`",
+              to_duration_text(timeouts.silence));
 }
 
 result<void> rollout_follower::outcome() const {

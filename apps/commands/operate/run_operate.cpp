@@ -16,8 +16,9 @@ void warn_of_idle_options(const operate::command_line& line) {
   if (has_argument(line.parameters, "ttl")) warn_of_unused_among(line.parameters, {"interval"}, "with --ttl");
   if (has_argument(line.parameters, "end")) warn_of_unused_among(line.parameters, {"reason"}, "with --end");
   if (line.action == operate_verb::nodes_leave) warn_of_unused_except(line.properties, {}, "on this command");
-  if (line.action == operate_verb::replicas_promote)
+  if (line.action == operate_verb::replicas_promote) {
     warn_of_unused_among(line.properties, {"IceGridAdmin.Replica"}, "on a promotion");
+  }
   if (line.action == operate_verb::bootstrap) {
     warn_of_unused_except(line.properties, {config::agent_property, "Ice.Config", "Ice.Default.Locator"},
                           "on a bootstrap, which uses the agent's own token");

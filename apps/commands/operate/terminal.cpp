@@ -6,8 +6,13 @@
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
+#include <mutex>
+#include <set>
+#include <utility>
 
 #include <fmt/format.h>
+
+#include "muster/os/clock.hpp"
 
 namespace muster::apps::operate {
 namespace {
@@ -22,6 +27,21 @@ std::size_t width_of(const table_cell& cell) {
   return std::max<std::size_t>(1,
                                static_cast<std::size_t>(std::ranges::count_if(printable(cell.text), starts_character)));
 }
+
+struct progress_state {
+  std::recursive_mutex mutex;
+  std::string text;
+  instant since{instant_never};
+  bool is_announced{false};
+  std::set<std::string> announced;
+};
+
+progress_state& shown_progress() {
+  static progress_state state;
+  return state;
+}
+
+bool shows_progress() { return is_terminal() && ::isatty(STDERR_FILENO) == 1; }
 
 }  // namespace
 
@@ -60,7 +80,25 @@ std::string age_text(std::int64_t seconds) {
 }
 
 void show_progress(std::string_view text) {
-  if (is_terminal() && ::isatty(STDERR_FILENO) == 1) fmt::print(stderr, "\r\033[K{}", printable(text));
+  const std::lock_guard lock{shown_progress().mutex};
+  shown_progress().text = text;
+  if (shows_progress()) fmt::print(stderr, "\r\033[K{}", printable(text));
+  if (text.empty()) return;
+  shown_progress().since = std::min(shown_progress().since, os::now());
+  if (os::now() - shown_progress().since >= std::chrono::seconds{5}) announce_progress(text);
+}
+
+void announce_progress(std::string_view otherwise) {
+  const std::lock_guard lock{shown_progress().mutex};
+  const auto& text = shown_progress().text;
+  if (std::exchange(shown_progress().is_announced, true) || (shows_progress() && !text.empty())) return;
+  announce_wait(text.empty() ? std::string{otherwise} : text);
+}
+
+void announce_wait(const std::string& text) {
+  const std::lock_guard lock{shown_progress().mutex};
+  if (!shown_progress().announced.insert(text).second) return;
+  (void)std::fputs(fmt::format("{}muster: {}\n", shows_progress() ? "\r\033[K" : "", printable(text)).c_str(), stderr);
 }
 
 bool pause_while_read(std::chrono::milliseconds time) {

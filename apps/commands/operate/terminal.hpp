@@ -28,8 +28,13 @@ using table = std::vector<std::vector<table_cell>>;
 [[nodiscard]] std::string age_text(std::int64_t seconds);
 
 /// Replaces the line of progress on standard error, if both standard output and standard error are terminals. An empty
-/// text removes it.
+/// text removes it. Without a terminal, it calls `announce_progress` once there has been progress to show for 5 s.
 void show_progress(std::string_view text);
+/// Says once on standard error what the command is waiting for: the line of progress if there is one, or else
+/// `otherwise`. Any thread may call this function and the next.
+void announce_progress(std::string_view otherwise);
+/// Prints a line on standard error, unless it has been printed before.
+void announce_wait(const std::string& text);
 /// Flushes standard output and sleeps for `time`. Returns false if the output's reader has gone, as with a closed pipe.
 [[nodiscard]] bool pause_while_read(std::chrono::milliseconds time);
 

@@ -159,10 +159,12 @@ result<run_command> parse_run(std::span<const std::string> arguments) {
                                   return word.starts_with("--copies") || word == "--keep";
                                 });
   const bool has_program = arguments.end() - separator >= 2 && !separator[1].empty();
-  if (std::ranges::none_of(own, asks_for_help) && !has_program && !needs_no_program) {
-    return fail(errc::invalid_argument, "the program must follow `--`, as in: muster run web -- ./web");
-  }
   auto parsed = parse_verb("muster run", declare_run, own);
+  if (std::ranges::none_of(own, asks_for_help) && !has_program && !needs_no_program) {
+    constexpr auto rule = "the program must follow `--`, as in: muster run web -- ./web";
+    return parsed ? fail(errc::invalid_argument, rule)
+                  : fail(errc::invalid_argument, "{} (and {})", parsed.error().message, rule);
+  }
   if (auto* out = parsed && has_program ? std::get_if<deploy_program>(&*parsed) : nullptr) {
     out->command.assign(separator + 1, arguments.end());
   }

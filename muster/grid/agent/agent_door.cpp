@@ -4,6 +4,7 @@
 #include <utility>
 #include "muster/grid/front_end/api/routes.hpp"
 #include "muster/grid/front_end/exchanges.hpp"
+#include "muster/grid/node/protocol/condition.hpp"
 
 namespace muster::agent_runtime {
 namespace {
@@ -12,6 +13,7 @@ namespace {
 /// agents.
 constexpr duration replica_start_time_max = std::chrono::seconds{16};
 constexpr duration replica_poll_interval = std::chrono::milliseconds{50};
+constexpr duration hang_check_interval = std::chrono::seconds{1};
 
 bool reads(const os::http_request& request, std::string_view path) {
   return request.method == "GET" && request.target.substr(0, request.target.find('?')) == path;
@@ -92,19 +94,40 @@ void agent_front_end::take_api(const std::shared_ptr<os::http_exchange>& exchang
 
 bool agent_front_end::is_for_own_replica(const os::http_request& request, const api::credentials& sender) const {
   if (!collocated_.take) return false;
-  if (!collocated_.is_empty() || collocated_.is_from_root(request, sender)) return true;
+  if (collocated_.is_from_root(request, sender)) return true;
+  const auto known = agent_.current();
+  if (!collocated_.is_empty()) return !known->is_own_replica_silent || !known->has_source;
   // A replica without data can only answer with an error, so use it only if no other replica is reachable.
-  return !collocated_.has_lost_database() && !agent_.current()->has_source && !reads(request, "/api/v1/services");
+  return !collocated_.has_lost_database() && !known->has_source && !reads(request, "/api/v1/services");
 }
 
 void agent_front_end::give_to_replica(const std::shared_ptr<os::http_exchange>& exchange,
                                       const api::credentials& sender) {
   const bool may_wait =
       agent_.has_resumed() && !collocated_.is_empty() && strand_.now() < opened_at_ + replica_start_time_max;
-  if (!may_wait || collocated_.knows_services()) return collocated_.take(exchange, sender);
-  strand_.post([this, exchange, sender] {
-    strand_.at(strand_.now() + replica_poll_interval, [this, exchange, sender] { give_to_replica(exchange, sender); });
-  });
+  if (may_wait && !collocated_.knows_services()) {
+    strand_.post([this, exchange, sender] {
+      strand_.at(strand_.now() + replica_poll_interval,
+                 [this, exchange, sender] { give_to_replica(exchange, sender); });
+    });
+    return;
+  }
+  collocated_.take(exchange, sender);
+  strand_.post([this, pending = std::weak_ptr{exchange}] { fail_if_replica_hangs(pending, strand_.now()); });
+}
+
+void agent_front_end::fail_if_replica_hangs(const std::weak_ptr<os::http_exchange>& pending, instant responded_at) {
+  const auto exchange = pending.lock();
+  if (!exchange || !exchange->is_open()) return;
+  if (const auto known = agent_.current(); !known->is_own_replica_silent || !known->has_source) {
+    responded_at = strand_.now();
+  }
+  if (strand_.now() >= responded_at + node_protocol::disk_patience) {
+    return front_end::json_responder_of(exchange)(
+        api::to_response({errc::outcome_unknown, "the replica on this machine has not responded; its disk may hang"}));
+  }
+  strand_.at(strand_.now() + hang_check_interval,
+             [this, pending, responded_at] { fail_if_replica_hangs(pending, responded_at); });
 }
 
 void agent_front_end::edit(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,

@@ -45,6 +45,9 @@ class agent_front_end {
   void take_api(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender);
   [[nodiscard]] bool is_for_own_replica(const os::http_request& request, const api::credentials& sender) const;
   void give_to_replica(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender);
+  /// Ends a request that waits at the agent's own replica, once the agent has passed other requests to another replica
+  /// for 10 s. Their answers would otherwise tell the client that its request is still making progress.
+  void fail_if_replica_hangs(const std::weak_ptr<os::http_exchange>& pending, instant responded_at);
   void edit(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
             const api::instance_request& wanted);
   void pass_on(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender);

@@ -116,6 +116,7 @@ replica_directory::views replica_directory::active_views(const published_state& 
   // A slave with a full disk disconnects from its master, so do not report that the master is gone.
   own.lacks_master =
       state.master_name.empty() && !(state.role == replication::role::slave && local.has_storage_trouble);
+  own.has_stepped_down = state.phase == replication::phase::stepped_down;
   own.trouble = local.trouble;
   own.may_have_been_replaced = state.may_have_been_replaced();
   own.lost_address = local.lost_address;

@@ -141,6 +141,7 @@ void list_singletons(const call& asked);
 
 // The handlers for tokens and the caller's identity (token_routes.cpp).
 void get_caller(const call& asked);
+void ping_replica(const call& asked);
 void list_tokens(const call& asked);
 void create_token(const call& asked);
 void remove_token(const call& asked);

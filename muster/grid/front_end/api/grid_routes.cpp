@@ -88,6 +88,11 @@ json::array problems_of(const call& asked, std::string_view subject_type) {
   return out;
 }
 
+void ping_replica(const call& asked) {
+  if (asked.state->is_stalled) return asked.refuse({errc::timed_out, asked.state->trouble});
+  asked.replica.service.with_replica([asked](const auto&) { asked.answer(json::object{}); });
+}
+
 void get_counters(const call& asked) {
   std::uint64_t locates = 0;
   const auto& by_kind = asked.replica.metrics.locates;

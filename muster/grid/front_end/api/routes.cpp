@@ -61,6 +61,7 @@ void refuse_stream(const call& asked) {
 constexpr auto routes = std::to_array<route>({
     {"GET", "/api/v1", for_readers, list_routes},
     {"GET", "/api/v1/caller", or_root(for_readers), get_caller},
+    {"GET", "/api/v1/ping", or_root(for_readers), ping_replica},
     {"GET", "/api/v1/counters", for_readers, get_counters},
     {"GET", "/api/v1/status", for_readers, get_status},
     {"GET", "/api/v1/problems", for_readers, list_problems},

@@ -45,6 +45,7 @@ void get_caller(const call& asked) {
                             {"instance", text(replica.settings.instance_name)},
                             {"replica", text(replica.settings.replica_name)},
                             {"master", text_or_null(asked.state->master_name)},
+                            {"phase", to_string(asked.state->phase)},
                             {"master_version", text_or_null(master != nullptr ? master->condition.version : "")},
                             {"version", MUSTER_VERSION},
                             {"requires_roles", replica.settings.requires_roles},

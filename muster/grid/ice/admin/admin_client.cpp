@@ -6,19 +6,20 @@
 
 #include <Ice/Ice.h>
 #include <IceGrid/Registry.h>
+#include <boost/json/parse.hpp>
 
 #include "muster/grid/front_end/api/texts.hpp"
 #include "muster/grid/ice/admin/api_servant.hpp"
+#include "muster/grid/ice/admin/registry_search.hpp"
 #include "muster/grid/ice/admin/request_context.hpp"
 #include "muster/grid/ice/locate/locator_failure.hpp"
-#include "muster/grid/ice/peers/peer_connector.hpp"
 #include "muster/grid/ice/trust/login_guard.hpp"
 #include "muster/ice/base/exceptions.hpp"
+#include "muster/os/clock.hpp"
 
 namespace muster::ice {
 namespace {
 
-constexpr int login_timeout_ms = 10'000;
 constexpr int admin_request_timeout_ms = 30'000;
 // The timeout for changing an application. It is long because the registry may stop servers before it answers.
 constexpr int deployment_timeout_ms = 300'000;
@@ -77,70 +78,57 @@ Ice::Context update_context(const char* style, const admin_client::waiting& wait
   return context;
 }
 
-/// Finds the `Registry` object at which a client logs in. Its functions throw Ice's exceptions.
-class registry_finder {
- public:
-  explicit registry_finder(admin_client::location where) noexcept : where_{where} {}
+constexpr const char* master_registry = "Registry";
 
-  void connect(const std::shared_ptr<Ice::LocatorPrx>& configured) {
-    locator_ = Ice::uncheckedCast<IceGrid::LocatorPrx>(reach({configured, login_timeout}));
+/// The names of the `Registry` objects at which a client may log in, in order of preference.
+std::vector<std::string> registries_for(admin_client::purpose use, const std::string& replica) {
+  using enum admin_client::purpose;
+  if (replica.empty()) {
+    return use == for_writing ? std::vector<std::string>{master_registry}
+                              : std::vector<std::string>{master_registry, registry_search::own_registry};
   }
-  [[nodiscard]] const IceGrid::LocatorPrx& locator() const { return *locator_; }
+  if (use == for_promoting) return {master_registry, "Registry-" + replica};
+  return {replica == "Master" ? master_registry : "Registry-" + replica};
+}
 
-  /// Returns the `Registry` object of `replica`, or null if the locator does not know that replica. An empty name means
-  /// the master.
-  [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> find(const std::string& replica, bool fails_fast = false) const {
-    const std::string name = replica.empty() ? "Registry" : "Registry-" + replica;
-    try {
-      return reach_registry(locator_->findObjectById({name, locator_->ice_getIdentity().category}), fails_fast);
-    } catch (const Ice::ObjectNotFoundException&) {
-      return nullptr;
-    }
+/// Whether the replica that was found under `name` says that it has lost the master's role. IceGrid never says so.
+bool has_stepped_down(const admin_client& client, const std::string& name, int timeout_ms) {
+  std::string body;
+  try {
+    Ice::uncheckedCast<Muster::ApiPrx>(client.proxy(), api_facet)
+        ->ice_invocationTimeout(timeout_ms)
+        ->call("GET", "/api/v1/caller", "", body);
+  } catch (const Ice::RequestFailedException&) {
+    return false;
   }
+  boost::json::error_code ignored;
+  const auto caller = boost::json::parse(body, ignored);
+  const auto* master = caller.find_pointer("/master", ignored);
+  const auto* phase = caller.find_pointer("/phase", ignored);
+  return (name == master_registry && master != nullptr && master->is_null()) ||
+         (name == registry_search::own_registry && phase != nullptr && *phase == "stepped_down");
+}
 
-  /// Finds the master, or else the named replica. An empty `replica` means the one behind the locator.
-  [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> find_master_or(const std::string& replica) const {
-    try {
-      if (auto master = find(/*replica=*/"", /*fails_fast=*/true)) return master;
-    } catch (const Ice::LocalException&) {
-      // The master or the locator is unreachable, so fall back to the named replica, or else to the locator's own. That
-      // throws too if the locator is unreachable.
-    }
-    return replica.empty() ? reach_registry(locator_->getLocalRegistry(), /*fails_fast=*/false) : find(replica);
+/// Explains why a search has found no replica at which to log in.
+error explain_failure(const registry_search& search, const std::string& peer, bool is_named,
+                      const std::string& locator) {
+  const auto cause = search.failure() ? explain_unreachable(search.failure()) : error{errc::unavailable, ""};
+  if (!search.locator() || cause.code != errc::unavailable) {
+    return {cause.code, fmt::format("{} cannot be reached at the locator '{}': {}", peer, locator, cause.message)};
   }
-
-  [[nodiscard]] bool locator_still_answers() const {
-    const auto connection = locator_ ? locator_->ice_getCachedConnection() : nullptr;
-    return connection && request_value([&] {
-             return locator_->ice_fixed(connection)->ice_invocationTimeout(logout_timeout_ms)->ice_id();
-           });
+  std::string_view reason = "it is down, or the locator does not know it";
+  if (search.failure()) {
+    reason = is_one_of<Ice::InvocationTimeoutException>(search.failure())
+                 ? "it does not complete the login, perhaps because its disk or its permissions verifier hangs"
+                 : "the locator answers, but the replica does not answer at its published address; if it runs, give "
+                   "a locator that leads to it directly";
   }
-
- private:
-  static constexpr std::chrono::milliseconds login_timeout{login_timeout_ms};
-
-  [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> reach(const peer_request& request) const {
-    // For a collocated replica, keep the proxy's published endpoints, because Ice uses them to recognise that the
-    // object is in this process.
-    return where_ == admin_client::location::collocated ? request.proxy->ice_invocationTimeout(login_timeout_ms)
-                                                        : connect_or_throw(request);
-  }
-
-  [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> reach_registry(const std::shared_ptr<Ice::ObjectPrx>& published,
-                                                               bool fails_fast) const {
-    if (!published) return nullptr;
-    // Prefer a secure endpoint, so that the password is not sent in clear text.
-    auto registry = reach({.proxy = published->ice_preferSecure(true),
-                           .timeout = login_timeout,
-                           .question = ask_for_client_endpoints,
-                           .fails_fast = fails_fast});
-    registry->ice_ping();
-    return registry;
-  }
-
-  const admin_client::location where_;
-  std::shared_ptr<IceGrid::LocatorPrx> locator_;
-};
+  return {errc::unavailable,
+          fmt::format("{} cannot be reached: {}; {}", peer, reason,
+                      is_named
+                          ? "`muster replicas list` shows the replicas"
+                          : "if the master has failed, restart it, or replace it with `muster replicas promote NAME`")};
+}
 
 bool logs_in_by_certificate(Ice::Properties& properties) {
   return properties.getPropertyAsInt("IceGridAdmin.AuthenticateUsingSSL") > 0;
@@ -157,17 +145,26 @@ std::shared_ptr<IceGrid::AdminSessionPrx> create_admin_session(const std::shared
   // The registry ends a session that is idle for too long, so make the connection send heartbeats. The connection is
   // null if the registry runs in the same communicator.
   const auto connection = registry->ice_getCachedConnection();
-  if (!connection) return session->ice_invocationTimeout(admin_request_timeout_ms);
+  if (!connection) return session;
   if (const int timeout_s = registry->getSessionTimeout(); timeout_s > 0) {
     connection->setACM(timeout_s, Ice::ACMClose::CloseOff, Ice::ACMHeartbeat::HeartbeatAlways);
   }
-  return session->ice_fixed(connection)->ice_invocationTimeout(admin_request_timeout_ms);
+  return session->ice_fixed(connection);
 }
 
 }  // namespace
 
+admin_client::admin_client(const std::shared_ptr<Ice::ObjectPrx>& registry, Ice::Properties& properties)
+    : session_{create_admin_session(registry, properties)->ice_invocationTimeout(registry->ice_getInvocationTimeout())},
+      admin_{session_->getAdmin()->ice_invocationTimeout(admin_request_timeout_ms)} {
+  // Bind the proxy to the session's connection, because a registry serves a session's objects only there.
+  connection_ = session_->ice_getCachedConnection();
+  if (connection_) admin_ = admin_->ice_fixed(connection_);
+}
+
 result<admin_client> admin_client::log_in(const Ice::CommunicatorPtr& communicator, purpose session_purpose,
-                                          location where, const std::optional<error>& if_rejected) {
+                                          location where, const std::optional<error>& if_rejected,
+                                          login_timeouts timeouts) {
   const std::string replica = communicator->getProperties()->getProperty("IceGridAdmin.Replica");
   const bool accepts_any_replica = replica.empty() && session_purpose == purpose::for_reading;
   const std::string default_peer = accepts_any_replica ? "the registry" : "the master";
@@ -178,43 +175,46 @@ result<admin_client> admin_client::log_in(const Ice::CommunicatorPtr& communicat
                 "Ice.Default.Locator is not set; set it to the registry's locator, such as 'INSTANCE/Locator:tcp -h "
                 "HOST -p 4061'");
   }
-  registry_finder finder{where};
-  const auto fail_as_missing = [&](std::string_view reason) {
-    return fail(errc::unavailable, "{} cannot be reached: {}; {}", peer, reason,
-                replica.empty() ? "start the master, or replace it with `muster replicas promote NAME`"
-                                : "`muster replicas list` shows the replicas");
+  const auto names = registries_for(session_purpose, replica);
+  const auto deadline = os::now() + timeouts.total;
+  login_guard guard{*communicator};
+  // A replica that has stepped down is the last resort: it is kept here while the search continues.
+  std::optional<result<admin_client>> found;
+  std::optional<registry_search> search;
+  const auto try_login = [&](const std::shared_ptr<Ice::ObjectPrx>& registry, const std::string& name) {
+    guard.note_locator(*search->locator());
+    auto client = guard.check(registry).map([&](const auto& checked) {
+      return admin_client{checked, *communicator->getProperties()};
+    });
+    const bool is_final = !client || !has_stepped_down(*client, name, registry->ice_getInvocationTimeout());
+    if (is_final || !found) found.emplace(std::move(client));
+    return is_final;
   };
   try {
-    finder.connect(locator);
-    const auto registry = accepts_any_replica || session_purpose == purpose::for_promoting
-                              ? finder.find_master_or(replica)
-                              : finder.find(replica == "Master" ? "" : replica);
-    if (!registry) return fail_as_missing("it is down, or the locator does not know it");
-    login_guard guard{*communicator};
-    guard.note_locator(finder.locator());
-    const auto checked = guard.check(registry->ice_invocationTimeout(admin_request_timeout_ms));
-    if (!checked) return fail(checked.error());
-    admin_client client{create_admin_session(*checked, *communicator->getProperties())};
-    client.admin_ = client.session_->getAdmin()->ice_invocationTimeout(admin_request_timeout_ms);
-    // Bind the proxy to the session's connection, because a registry serves a session's objects only there.
-    if (const auto connection = client.session_->ice_getCachedConnection()) {
-      client.admin_ = client.admin_->ice_fixed(connection);
+    const bool is_collocated = where == location::collocated;
+    search.emplace(registry_search::options{locator, names, timeouts.first_attempt, instant_never, is_collocated})
+        .run(try_login);
+    if (!found && search->has_timed_out() && os::now() + timeouts.first_attempt < deadline) {
+      // Use new connections, because the peer of an old one may have frozen.
+      search
+          .emplace(registry_search::options{locator->ice_connectionId(Ice::generateUUID()), names, timeouts.total,
+                                            deadline, is_collocated})
+          .run(try_login);
     }
-    return client;
+    if (found) return *std::move(found);
+    return fail(explain_failure(
+        *search, peer, !replica.empty(),
+        communicator->getProperties()->getPropertyWithDefault("Ice.Default.Locator", locator->ice_toString())));
   } catch (const IceGrid::PermissionDeniedException& exception) {
     if (if_rejected) return fail(*if_rejected);
     const bool uses_certificate = logs_in_by_certificate(*communicator->getProperties());
     return fail(errc::permission_denied, "{} refused to create an administrative session: {} (check {})", peer,
                 exception.reason.empty() ? "it does not accept the credentials" : exception.reason,
-                uses_certificate ? "IceSSL.CertFile" : "IceGridAdmin.Username and IceGridAdmin.Password");
+                uses_certificate
+                    ? "IceSSL.CertFile"
+                    : "IceGridAdmin.Username and IceGridAdmin.Password, which --username and -p/--password set");
   } catch (const Ice::Exception&) {
-    const auto cause = explain_unreachable(std::current_exception());
-    if (cause.code == errc::unavailable && finder.locator_still_answers()) {
-      return fail_as_missing("the locator answers, but the replica does not answer at its published address");
-    }
-    return fail(cause.code, "{} cannot be reached at the locator '{}': {}", peer,
-                communicator->getProperties()->getPropertyWithDefault("Ice.Default.Locator", locator->ice_toString()),
-                cause.message);
+    return fail(to_error(std::current_exception()));
   }
 }
 
@@ -284,8 +284,7 @@ result<void> admin_client::sync(const IceGrid::ApplicationDescriptor& descriptor
 }
 
 result<api::response> admin_client::call(const api::request& asked) const {
-  const int change_timeout_ms = api::waits_for_servers(asked.target) ? -1 : deployment_timeout_ms;
-  const int timeout_ms = asked.method == "GET" ? login_timeout_ms : change_timeout_ms;
+  const int timeout_ms = asked.method != "GET" && api::waits_for_servers(asked.target) ? -1 : deployment_timeout_ms;
   const auto facet = Ice::uncheckedCast<Muster::ApiPrx>(admin_, api_facet)->ice_invocationTimeout(timeout_ms);
   try {
     api::response answer;
@@ -298,9 +297,19 @@ result<api::response> admin_client::call(const api::request& asked) const {
   } catch (const Ice::ObjectNotExistException&) {
     return fail(errc::unavailable, "the session with the registry has ended; run the command again");
   } catch (const Ice::Exception&) {
-    if (const auto connection = facet->ice_getCachedConnection()) connection->close(Ice::ConnectionClose::Forcefully);
+    abort();
     return fail(errc::outcome_unknown, "the registry has not answered: {}", to_text(std::current_exception()));
   }
+}
+
+bool admin_client::works(duration timeout) const {
+  const auto timeout_ms = static_cast<int>(std::chrono::ceil<std::chrono::milliseconds>(timeout).count());
+  // In all releases of Muster, a keep-alive passes through the thread that commits changes.
+  return request_value([&] { return session_->ice_invocationTimeout(timeout_ms)->keepAlive(), true; }).has_value();
+}
+
+void admin_client::abort() const {
+  if (connection_) connection_->close(Ice::ConnectionClose::Forcefully);
 }
 
 result<void> admin_client::remove(const std::string& name) const {

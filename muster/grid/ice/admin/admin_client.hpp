@@ -8,6 +8,7 @@
 #include <Ice/Communicator.h>
 #include <IceGrid/Admin.h>
 
+#include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
 #include "muster/grid/front_end/api/routes.hpp"
 
@@ -26,8 +27,8 @@ class admin_client {
   /// that replica instead.
   enum class purpose {
     for_writing,    ///< connects only to the master
-    for_reading,    ///< prefers the master, and otherwise uses the replica behind the default locator
-    for_promoting,  ///< prefers the master, and otherwise uses the replica whose name is `IceGridAdmin.Replica`
+    for_reading,    ///< prefers a master that works, and otherwise uses any other replica
+    for_promoting,  ///< prefers a master that works, and otherwise uses the replica named by `IceGridAdmin.Replica`
   };
   /// Whether the replica runs in another process, or in the client's own communicator (`collocated`).
   enum class location { remote, collocated };
@@ -44,16 +45,23 @@ class admin_client {
   /// Whether a change to an application waits for the application's servers: it does if the value is set. The string is
   /// the delay of a rolling update, and is empty for other updates.
   ///
-  /// A call that waits for servers or continues a rollout has no timeout. To detect a dead registry meanwhile, poll it
-  /// with `admin_client::call` from another thread. An unanswered poll ends the session and all pending calls.
+  /// A call that waits for servers or continues a rollout has no timeout. To detect a hanging registry meanwhile, call
+  /// `works` from another thread, and then `abort`.
   using waiting = std::optional<std::string>;
+
+  struct login_timeouts {
+    duration first_attempt;  ///< how long each replica gets at first
+    duration total;          ///< until when slow replicas get a second attempt
+  };
 
   /// Logs in through the communicator's default locator. The communicator's properties `IceGridAdmin.Username`,
   /// `.Password`, `.AuthenticateUsingSSL` and `.Replica` mean what they mean for `icegridadmin`. If `if_rejected` is
   /// set, it is the error returned when the registry rejects the credentials. It does not apply to TLS failures.
   [[nodiscard]] static result<admin_client> log_in(const Ice::CommunicatorPtr& communicator, purpose session_purpose,
                                                    location where = location::remote,
-                                                   const std::optional<error>& if_rejected = {});
+                                                   const std::optional<error>& if_rejected = {},
+                                                   login_timeouts timeouts = {std::chrono::seconds{3},
+                                                                              std::chrono::seconds{30}});
 
   admin_client(admin_client&&) noexcept = default;
   admin_client& operator=(admin_client&&) = delete;
@@ -85,11 +93,19 @@ class admin_client {
   /// Sends an API request through the session. Fails with `incompatible` if the registry is IceGrid, or release 0.1.0.
   [[nodiscard]] result<api::response> call(const api::request& asked) const;
 
+  /// Whether the replica shows within the timeout that it can work. One whose disk hangs does not.
+  [[nodiscard]] bool works(duration timeout) const;
+  /// Closes the connection, which ends the session and all pending calls.
+  void abort() const;
+
  private:
-  explicit admin_client(std::shared_ptr<IceGrid::AdminSessionPrx> session) : session_{std::move(session)} {}
+  /// Logs in at `registry`. Throws Ice's exceptions.
+  admin_client(const std::shared_ptr<Ice::ObjectPrx>& registry, Ice::Properties& properties);
 
   std::shared_ptr<IceGrid::AdminSessionPrx> session_;
   std::shared_ptr<IceGrid::AdminPrx> admin_;
+  // Null for a collocated replica. A proxy cannot provide it later, because it forgets its connection after a timeout.
+  Ice::ConnectionPtr connection_;
 };
 
 }  // namespace muster::ice

@@ -15,6 +15,12 @@ std::exception_ptr no_such_registry(const std::string& name) {
   return std::make_exception_ptr(IceGrid::RegistryNotExistException{name});
 }
 
+/// Whether a replica of this name belongs to the grid, even if it is down.
+bool knows_replica(const registry::published_state& state, const std::string& name) {
+  const auto has_name = [&](const node_protocol::member& one) { return one.address.name == name; };
+  return state.replicas->find(name) != nullptr || (state.members && std::ranges::any_of(*state.members, has_name));
+}
+
 }  // namespace
 
 void admin_servant::pingRegistryAsync(std::string name, std::function<void(bool)> response,
@@ -45,7 +51,15 @@ void admin_servant::getRegistryAdminAsync(std::string name, proxy_reply response
 
 void admin_servant::shutdownRegistryAsync(std::string name, done response, exception_callback exception,
                                           const Ice::Current&) {
-  name = snapshot()->replica_meant_by(name);
+  const auto state = snapshot();
+  // Do not apply the alias `Master` while a slave has that name: after a switchover, the operator may mean either.
+  if (state->replica_meant_by(name) != name && knows_replica(*state, name)) {
+    return exception(std::make_exception_ptr(IceGrid::RegistryUnreachableException{
+        name, fmt::format("the name is ambiguous, because the replica named '{0}' is a slave, so nothing was stopped; "
+                          "to stop the master, use `registry shutdown {1}`; to stop '{0}', send SIGTERM to its process",
+                          name, state->master_name)}));
+  }
+  name = state->replica_meant_by(name);
   host_->service().roles().shut_down(
       session_, name,
       [host = host_, name, response = std::move(response),

@@ -290,7 +290,8 @@ void agent::publish() {
       published_->facts == facts_ && published_->has_source == has_source_ && published_->is_starting == is_starting &&
       published_->follows_everything == follows_everything && published_->is_withheld == is_withheld &&
       published_->is_cut_off == is_cut_off_ && published_->source_name == replicas_.source_name() &&
-      published_->picture.knows_master == knows_master && published_->is_outdated == replicas_.is_source_outdated()) {
+      published_->picture.knows_master == knows_master && published_->is_outdated == replicas_.is_source_outdated() &&
+      published_->is_own_replica_silent == replicas_.is_own_silent()) {
     return;
   }
   knowledge next{.picture = {mirror_.view(), reported_, knows_master},
@@ -304,7 +305,8 @@ void agent::publish() {
                  .source_name = std::string{replicas_.source_name()},
                  .is_cut_off = is_cut_off_,
                  .is_withheld = is_withheld,
-                 .is_outdated = replicas_.is_source_outdated()};
+                 .is_outdated = replicas_.is_source_outdated(),
+                 .is_own_replica_silent = replicas_.is_own_silent()};
   if (facts_) next.picture.peers = facts_->peers;
   if (facts_ && replicas_.is_source_heard()) next.picture.leader = facts_->leader;
   MUSTER_INVARIANT(!published_ || next.picture.services.index >= published_->picture.services.index, "no index falls");

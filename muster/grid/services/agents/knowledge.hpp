@@ -30,6 +30,7 @@ struct knowledge {
   bool is_cut_off{false};   ///< the replica that the agent last read from was partitioned
   bool is_withheld{false};  ///< the data comes from the disk and may be old, so callers wait a moment for a replica
   bool is_outdated{false};  ///< the agent reads from a stale replica, so an unlisted service may still exist
+  bool is_own_replica_silent{false};  ///< the replica in this process hangs, for example in a write to its disk
 
   [[nodiscard]] coverage of_outlines() const noexcept { return coverage_if(facts != nullptr && !is_withheld); }
   /// Whether the agent can answer a query about `topic`. If no replica is available but the agent has its own instances

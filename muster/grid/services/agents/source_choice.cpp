@@ -33,6 +33,7 @@ void source_choice::handle_opened(link_id link, const std::string& replica_name,
 
 void source_choice::handle_silent(link_id link, instant now) {
   replicas_.at(link).is_silent = true;
+  is_own_silent_ |= replicas_.at(link).is_own;
   if (source_ == link) last_contact_ = now - node_protocol::replica_silence_max;
 }
 
@@ -44,6 +45,7 @@ void source_choice::handle_responsive(link_id link, instant now) {
 void source_choice::begin_probation(link_id link, instant now) {
   auto& one = replicas_.at(link);
   one.returned_at = now;
+  if (one.is_own) is_own_silent_ = false;
   if (!has_had_source_) return;  // use the very first replica without delay: any data is better than none
   one.trusted_from = now + probation;
   if (source_ == link) source_.reset();

@@ -69,6 +69,8 @@ class source_choice {
   [[nodiscard]] bool is_source_doubted() const { return source_ && lone_doubt_ends_at_ != instant_never; }
   [[nodiscard]] bool is_source_outdated() const { return source_ && replicas_.at(*source_).is_outdated(); }
   [[nodiscard]] bool is_source_own() const { return source_ && replicas_.at(*source_).is_own; }
+  /// Whether the replica in the agent's own process has stopped responding, also if its session has ended since.
+  [[nodiscard]] bool is_own_silent() const noexcept { return is_own_silent_; }
   [[nodiscard]] std::string_view source_name() const {
     return source_ ? std::string_view{replicas_.at(*source_).name} : "";
   }
@@ -104,6 +106,7 @@ class source_choice {
   std::map<link_id, replica> replicas_;
   std::optional<link_id> source_;
   bool is_source_heard_{false};
+  bool is_own_silent_{false};
   bool has_had_source_{false};
   instant next_change_at_{instant_never};  ///< when the next timer expires that affects which replicas are usable
   instant lone_doubt_ends_at_{instant_never};

@@ -97,6 +97,10 @@ findings examine_replica(const replica_view& replica, own_address observer) {
   }
   if (replica.lacks_master && observer == own_address::lost) {
     add(kind::no_master, fmt::format("reaches no master, {}", lost_address_cause));
+  } else if (replica.lacks_master && replica.has_stepped_down) {
+    add(kind::no_master,
+        "has stepped down, so nothing can be changed here; if no other replica is the master, run "
+        "`muster status` on the machine of the replica with the newer data, and follow its advice there");
   } else if (replica.lacks_master) {
     const auto last_master = replica.last_master.empty()
                                  ? "the master back"

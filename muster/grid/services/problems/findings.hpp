@@ -37,6 +37,7 @@ struct replica_view {
   bool is_full{false};                 ///< this slave's disk or database is full
   std::string unreachable_at{};        ///< the addresses at which the replicas in `tried_by` cannot call this one
   std::set<std::string> tried_by{};
+  bool has_stepped_down{false};  ///< this former master has found newer data elsewhere; set only for the local replica
 };
 
 /// Whether the machine of the replica that reports the problems still has its IP address. If not, the replica cannot
