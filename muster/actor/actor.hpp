@@ -1,6 +1,8 @@
 #pragma once
 
 #include <concepts>
+// tidy: allow, because a stop token starts no thread and blocks none
+#include <stop_token>
 #include <type_traits>
 #include <utility>
 
@@ -21,6 +23,11 @@ class actor_context;
 template <typename T>
 class awaitable;
 class actor_system;
+template <typename T>
+class group_router;
+template <typename T>
+class service_key;
+struct service_options;
 
 namespace receptionist {
 class handle;
@@ -74,8 +81,8 @@ class actor {
 };
 
 /// The operations available to an actor during its *turn*, which is one run of the actor on a thread. Do not keep the
-/// context after the actor stops, or use it from another thread. Timers, watches, asks and children end when the actor
-/// stops or restarts.
+/// context after the actor stops, or use it outside the actor's turns: the calls that change the actor then throw
+/// `refused`. Timers, watches, asks and children end when the actor stops or restarts.
 template <typename M>
 class actor_context : public actor_kernel::spawning<actor_context<M>> {
  public:
@@ -90,6 +97,12 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
   /// The receptionist of this actor's system. Throws `refused` if none is running. To call this function, include
   /// receptionist.hpp.
   [[nodiscard]] muster::receptionist::handle receptionist() const;
+  /// Returns a router for the actors under `key`, as `service_host::service` does. To call these functions, include
+  /// service_host.hpp.
+  template <typename T>
+  [[nodiscard]] group_router<T> service(const service_key<T>& key) const;
+  template <typename T>
+  [[nodiscard]] group_router<T> service(const service_key<T>& key, service_options options) const;
   [[nodiscard]] instant now() const;
   /// The deadline of the current request, which stays valid after a `co_await`. It is `instant_never` unless the
   /// request declares a `reply` type and was sent with `ask`.
@@ -97,6 +110,10 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
   /// The time until `deadline`, for use as the timeout of a nested `ask`. Without a deadline, it is
   /// `default_ask_timeout`.
   [[nodiscard]] duration time_left() const;
+  /// Returns a token for cancelling the current work, which any thread may use. A stop is requested at `deadline`, and
+  /// when this instance of the actor stops or restarts. If there is no deadline, it is requested as soon as the actor
+  /// is asked to stop. A `std::stop_callback` may run on any thread, and must not block.
+  [[nodiscard]] std::stop_token get_stop_token() const;
   /// True if this turn runs on the sender's thread, inside `tell` (see `spawn_options::is_brief`).
   [[nodiscard]] bool is_running_inline() const noexcept;
   /// Another name for `is_running_inline`.
@@ -106,7 +123,7 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
 
   /// Requests one call of `actor::on_drained`, when the mailbox is empty or after 1,000 more messages, whichever comes
   /// first. Use it to batch work over many messages.
-  void call_when_drained() noexcept;
+  void call_when_drained();
 
   /// Stops this actor after the current message. Queued messages become dead letters.
   void stop();
@@ -145,6 +162,12 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
   /// Unless `is_safe_to_repeat(error)`, `target` may have handled the request, or may still handle it later.
   template <typename Reply, typename Request, typename MakeRequest, typename OnReply>
   void ask(const actor_ref<Request>& target, MakeRequest&& make_request, any_duration timeout, OnReply&& on_reply);
+  /// Like the `ask` above, for a request that declares a `reply` type or has a `reply_to` member.
+  template <typename Target, actor_kernel::askable Request, typename OnReply>
+  void ask(const actor_ref<Target>& target, Request request, any_duration timeout, OnReply on_reply);
+  /// Like the `ask` above, but `target` is a service or another router; see `router::ask`.
+  template <actor_kernel::ask_target Router, actor_kernel::askable Request, typename OnReply>
+  void ask(const Router& target, Request request, any_duration timeout, OnReply on_reply);
 
   // The next five functions start work that a coroutine can await. They are defined in coroutine.hpp.
 
@@ -181,6 +204,11 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
   [[nodiscard]] actor_kernel::spawn_location here() const;
   /// Internal: the run-time state of this actor.
   [[nodiscard]] actor_kernel::cell& kernel_cell() const noexcept { return cell_; }
+  /// Internal: like `kernel_cell`, but throws `refused` outside this actor's turn.
+  [[nodiscard]] actor_kernel::cell& cell_in_turn() const {
+    cell_.check_in_turn();
+    return cell_;
+  }
 
  private:
   actor_kernel::typed_cell<M>& cell_;

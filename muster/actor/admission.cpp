@@ -7,6 +7,12 @@ namespace muster::actor_kernel {
 bool admission::try_enter(request_record& request, const actor_executor& clock) {
   if (!request.expires()) return true;
   if (backlog_.is_overloaded() && backlog_.refuses(request, clock.now())) return false;
+  instant busy_since = busy_since_.load(std::memory_order_relaxed);
+  if (busy_since < request.time.start && request.time.start - busy_since > request.time.timeout()) return false;
+  // The actor may also hang in a message that is not a request. The queue is then the only sign of that.
+  if (busy_since == instant_never && sheds_ == shedding::early && backlog_.count() != 0) {
+    busy_since_.compare_exchange_strong(busy_since, clock.now(), std::memory_order_relaxed);
+  }
   backlog_.handle_entered();
   if (sheds_ != shedding::never) request.mark_waiting();
   return true;
@@ -31,6 +37,7 @@ std::optional<dead_letter_reason> admission::judge(request_record& request, cons
     return dead_letter_reason::overloaded;
   }
   backlog_.handle_begun(now);
+  busy_since_.store(now, std::memory_order_relaxed);
   return std::nullopt;
 }
 

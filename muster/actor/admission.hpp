@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -26,7 +27,8 @@ class admission {
   // --- from any thread ---
 
   /// Admits a request to the mailbox, and counts it if it has a deadline; call `handle_left` when it leaves. Returns
-  /// false, and counts nothing, if the request would probably expire in the mailbox.
+  /// false, and counts nothing, if the request would probably expire in the mailbox. That includes a request whose
+  /// timeout is shorter than the time for which the actor has been unable to take a message.
   [[nodiscard]] bool try_enter(request_record& request, const actor_executor& clock);
   /// Counts a remote request as queued again, when it returns to the mailbox after being decoded.
   void handle_decoded(const request_record& request) noexcept {
@@ -48,6 +50,10 @@ class admission {
   /// actor then counts as overloaded if other requests with a deadline are still queued.
   void handle_missed(const request_record& request) noexcept;
 
+  [[nodiscard]] bool is_busy() const noexcept { return busy_since_.load(std::memory_order_relaxed) != instant_never; }
+  /// Records that the actor can take another message.
+  void handle_free() noexcept { busy_since_.store(instant_never, std::memory_order_relaxed); }
+
   /// Records that the actor's constructor or `on_start` has called `run_blocking`.
   void handle_blocking_start();
   void handle_blocking_call(const work_context& work);
@@ -63,6 +69,8 @@ class admission {
   [[nodiscard]] const std::shared_ptr<handler_history>& history();
 
   backlog backlog_;
+  // When the current request began, or when a request first had to queue behind another. Only with `shedding::early`.
+  std::atomic<instant> busy_since_{instant_never};
   std::shared_ptr<handler_history> history_;  // null until it is needed
   const shedding sheds_;
 };

@@ -101,6 +101,14 @@ actor_incarnation cell::running_here() noexcept {
   return running_actor != nullptr ? running_actor->incarnation() : actor_incarnation{0};
 }
 
+void cell::check_in_turn() const {
+  if (running_actor == this) return;
+  throw refused{{errc::conflict,
+                 fmt::format("the context of {} was used outside the actor's turn; from a callback or another thread, "
+                             "send the actor a message or fulfil a muster::promise",
+                             path())}};
+}
+
 std::uint8_t ask_depth_here() noexcept { return running_actor != nullptr ? running_actor->work().ask_depth : 0; }
 
 trace_ptr* trace_of_turn() noexcept { return running_actor != nullptr ? &running_actor->work().trace : nullptr; }
@@ -226,6 +234,7 @@ void cell::run() noexcept {
     if (is_brief()) executor_.hand_over();
     if (coroutines != nullptr && coroutines->try_hold_back(*next, *this)) continue;
     life_.handle(std::unique_ptr<envelope>{std::exchange(next, next->next)});
+    intake_.handle_progress();
     if (on_drained_countdown_ == 0) continue;
     on_drained_countdown_ > 1 ? void(--on_drained_countdown_) : void(notify_drained());
   }

@@ -116,6 +116,8 @@ class cell : public endpoint, public runnable, public short_lived {
   [[nodiscard]] bool is_running_inline() const noexcept { return can_run_inline() && executor_.is_running_inline(); }
   /// The actor whose turn runs on this thread, or 0.
   [[nodiscard]] static actor_incarnation running_here() noexcept;
+  /// Throws `refused` unless this actor's turn runs on this thread.
+  void check_in_turn() const;
   [[nodiscard]] work_context& work() noexcept { return work_; }
   /// Requests one call of the instance's `on_drained`, when the mailbox is empty. A busy actor's mailbox may never be
   /// empty, so the call comes after `on_drained_messages_max` messages at the latest.

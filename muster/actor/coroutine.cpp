@@ -9,8 +9,6 @@
 namespace muster::actor_kernel {
 namespace {
 
-constexpr message_type blocking_operation{"run_blocking", {}};
-
 /// One call of `run_blocking`. The destructor notifies the calling actor, so its coroutine resumes even if the call
 /// never ran.
 class blocking_call {
@@ -20,7 +18,8 @@ class blocking_call {
         function_{std::move(function)},
         figures_{owner().shared_kernel()->instruments().figures.of(work_kind::run_blocking, owner().measured_key())},
         queued_at_{owner().now()},
-        trace_{trace_here()} {
+        trace_{trace_here()},
+        request_{owner().work().request} {
     figures_.handle_entered();
   }
   blocking_call(blocking_call&&) noexcept = default;
@@ -56,6 +55,7 @@ class blocking_call {
   work_figures& figures_;
   instant queued_at_;
   trace_ptr trace_;
+  request_ptr request_;  // keeps the request's stop token working, even if the handler ends first
 };
 
 /// Runs one `run_blocking` call as a child of the calling actor, under that actor's lease. Unless

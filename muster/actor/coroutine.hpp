@@ -8,8 +8,9 @@
 #include <utility>
 
 #include "muster/actor/actor.hpp"
-#include "muster/actor/awaitable.hpp"  // IWYU pragma: export
-#include "muster/actor/promise.hpp"    // IWYU pragma: export
+#include "muster/actor/awaitable.hpp"     // IWYU pragma: export
+#include "muster/actor/promise.hpp"       // IWYU pragma: export
+#include "muster/actor/user_promise.hpp"  // IWYU pragma: export
 #include "muster/base/task.hpp"
 
 namespace muster {
@@ -47,7 +48,7 @@ template <typename M>
 template <typename Target, actor_kernel::askable Request>
 awaitable<actor_kernel::answer_type<Request>> actor_context<M>::ask(const actor_ref<Target>& target, Request request,
                                                                     any_duration timeout) {
-  actor_kernel::awaited_answer<actor_kernel::answer_type<Request>> answer{cell_};
+  actor_kernel::awaited_answer<actor_kernel::answer_type<Request>> answer{cell_in_turn()};
   awaitable work{answer.state};
   actor_kernel::ask_request(cell_.shared_kernel(), target, std::move(request), timeout, std::move(answer), &cell_);
   return work;
@@ -57,7 +58,7 @@ template <typename M>
 template <actor_kernel::ask_target Router, actor_kernel::askable Request>
 awaitable<actor_kernel::answer_type<Request>> actor_context<M>::ask(const Router& target, Request request,
                                                                     any_duration timeout) {
-  actor_kernel::awaited_answer<actor_kernel::answer_type<Request>> answer{cell_};
+  actor_kernel::awaited_answer<actor_kernel::answer_type<Request>> answer{cell_in_turn()};
   awaitable work{answer.state};
   target.start_ask(std::move(request), timeout, std::move(answer), &cell_);
   return work;
@@ -67,7 +68,7 @@ template <typename M>
 template <typename Reply, typename Target, typename MakeRequest>
 awaitable<Reply> actor_context<M>::ask(const actor_ref<Target>& target, MakeRequest&& make_request,
                                        any_duration timeout) {
-  actor_kernel::awaited_answer<Reply> answer{cell_};
+  actor_kernel::awaited_answer<Reply> answer{cell_in_turn()};
   awaitable work{answer.state};
   actor_kernel::ask<Reply>(cell_.shared_kernel(), target, std::forward<MakeRequest>(make_request), timeout,
                            std::move(answer), &cell_);
@@ -76,7 +77,7 @@ awaitable<Reply> actor_context<M>::ask(const actor_ref<Target>& target, MakeRequ
 
 template <typename M>
 awaitable<void> actor_context<M>::sleep(any_duration delay) {
-  return actor_kernel::start_sleep(cell_, delay);
+  return actor_kernel::start_sleep(cell_in_turn(), delay);
 }
 
 template <typename M>
@@ -87,7 +88,7 @@ awaitable<std::decay_t<std::invoke_result_t<Function, Args...>>> actor_context<M
                 "a blocking function may outlive its actor, so it cannot capture: pass what it needs as further "
                 "arguments of run_blocking, which copies them");
   using value = std::decay_t<std::invoke_result_t<Function, Args...>>;
-  auto state = std::make_shared<actor_kernel::typed_work_state<value>>(cell_);
+  auto state = std::make_shared<actor_kernel::typed_work_state<value>>(cell_in_turn());
   auto call = [state, function, ... copies = std::move(args)]() mutable {
     if constexpr (std::is_void_v<value>) {
       std::invoke(function, std::move(copies)...);

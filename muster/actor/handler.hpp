@@ -65,6 +65,14 @@ inline constexpr bool gives_reply<void, Reply> = std::is_void_v<Reply>;
 template <typename Returned, typename Reply>
 inline constexpr bool gives_reply<awaitable<Returned>, Reply> = gives_reply<Returned, Reply>;
 
+template <typename Returned, typename Request>
+concept answers_reply_to = request_message<Request> && gives_reply<Returned, reply_of<Request>>;
+
+template <typename Awaitable>
+struct value_of_awaitable;
+template <typename T>
+struct value_of_awaitable<awaitable<T>> : std::type_identity<T> {};
+
 /// Sends a handler's answer as a message of type `Sent`. With a null ref, it sends nothing.
 template <typename Reply, typename Sent>
 struct answer_sender {

@@ -23,6 +23,7 @@
 #include "muster/actor/kernel/ask_table.hpp"
 #include "muster/actor/kernel/directory.hpp"
 #include "muster/actor/kernel/number_source.hpp"
+#include "muster/actor/kernel/owed_answers.hpp"
 #include "muster/actor/log_relay.hpp"
 #include "muster/actor/mount.hpp"
 #include "muster/actor/remote.hpp"
@@ -72,6 +73,9 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   /// Like `shared_from_this`, but each thread gets a reference count of its own, so that threads which spawn or ask do
   /// not compete for one. Do not make a `weak_ptr` from the result, because it could expire while this object lives.
   [[nodiscard]] std::shared_ptr<kernel_state> share();
+  /// The round-robin counters that all routers of this system share, indexed by the hash of their key or path. Their
+  /// number is fixed to bound memory, because a program may create any number of keys.
+  [[nodiscard]] auto& routing_counters() noexcept { return routing_counters_; }
   void write(const event& entry) { log_->write(entry); }
 
   [[nodiscard]] actor_node node() const;
@@ -118,9 +122,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   /// now.
   [[nodiscard]] stop_schedule stop_times(std::optional<duration> timeout = {}) const;
   std::atomic<std::size_t> settlers{0};
-  /// The number of unanswered requests from other nodes that a graceful stop waits for; see
-  /// `remote_target::handle_ref_received`.
-  std::atomic<std::size_t> owed_answers{0};
+  actor_kernel::owed_answers owed_answers;
 
   /// Starts the shutdown and returns immediately. `timeout` (default: `options::shutdown_timeout`) limits the waits
   /// for accepted work, stalled coroutines and unsent messages, but not the shutdown as a whole; see `stop_schedule`.
@@ -198,6 +200,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   // True from the phase `stopping_user` on. Until then, a user actor that ends need not take the lock of `progress_`.
   std::atomic<bool> awaits_user_actors_{false};
   guarded<std::vector<std::pair<std::string, std::weak_ptr<mount>>>> mounts_;
+  std::array<std::atomic<std::size_t>, 1024> routing_counters_{};
   guarded<actor_node> node_;
   guarded<std::shared_ptr<remote_route>> route_;
 };

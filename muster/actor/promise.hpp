@@ -55,7 +55,7 @@ class basic_promise : public eager_start {
   // The compiler passes the coroutine's parameters. For a member function or a lambda, the object comes first.
   template <typename M>
   explicit basic_promise(actor_context<M>& self, const auto&...)
-      : owner_{self.kernel_cell()}, position_{owner_.instance().coroutines().add()} {}
+      : owner_{self.cell_in_turn()}, position_{owner_.instance().coroutines().add()} {}
   template <typename M>
   basic_promise(const auto& /*object*/, actor_context<M>& self, const auto&...) : basic_promise{self} {}
   basic_promise(const basic_promise&) = delete;

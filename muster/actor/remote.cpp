@@ -65,13 +65,13 @@ void remote_target::handle_ref_received() {
   // Make a graceful stop wait for this request's answer, unless the request reached a singleton or an entity while the
   // stop was already waiting in `settle`. These actors still accept requests then, and a steady stream of such requests
   // would keep the stop from finishing.
-  delays_stop_ = asked_path_.empty() || !kernel_->is_settling();
-  if (delays_stop_) ++kernel_->owed_answers;
+  if (!asked_path_.empty() && kernel_->is_settling()) return;
+  owed_ = kernel_->owed_answers.add(decoding != nullptr ? decoding->path_ : "");
 }
 
 void remote_target::discharge() noexcept {
   if (owes_answer_.load(std::memory_order_relaxed) && owes_answer_.exchange(false, std::memory_order_relaxed)) {
-    if (delays_stop_) --kernel_->owed_answers;
+    if (owed_) kernel_->owed_answers.remove(*std::exchange(owed_, std::nullopt));
   }
 }
 

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "muster/actor/actor_ref.hpp"
+#include "muster/actor/kernel/owed_answers.hpp"
 #include "muster/actor/trace.hpp"
 #include "muster/base/codec.hpp"
 #include "muster/base/result.hpp"
@@ -151,7 +152,7 @@ class remote_target : public endpoint {
   const std::shared_ptr<kernel_state> kernel_;
   const actor_address address_;
   std::atomic<bool> owes_answer_{false};
-  bool delays_stop_{false};  // true if a graceful stop waits for the answer; see `kernel_state::owed_answers`
+  std::optional<owed_answers::position> owed_;  // set if a graceful stop waits for the answer
   std::string asked_path_;
 };
 

@@ -15,6 +15,7 @@
 namespace muster::actor_kernel {
 
 struct message_type;
+class request_cancellation;
 
 /// The period in which the caller waits for an answer, on this node's clock. For a request from another node, it starts
 /// when the request arrives.
@@ -50,6 +51,8 @@ class request_record final : public boost::intrusive_ref_counter<request_record>
   const request_time time;                         ///< has a deadline only if the request declares a `reply` type
   /// The nesting depth: 0 for new work. A handler's asks are one level deeper than the request that it handles.
   const std::uint8_t depth;
+  /// Null unless the handler has asked for a stop token.
+  std::shared_ptr<request_cancellation> cancellation;
 
   // The following members collect data for the load shedding (`handler_history`) of the actor that handles the request.
   bool is_judged{false};

@@ -98,15 +98,38 @@ class settling_scope {
   const std::function<void()> on_done_;
 };
 
+/// Logs the actors of this system that still owe an answer when the wait ends.
+void report_open_requests(kernel_state& kernel, const stop_schedule& times) {
+  auto counts = kernel.owed_answers.count_by_path();
+  const instant stalled_before = kernel.executor().now() - times.stall_time;
+  const auto has_stalled = [&](const pending_ask& ask) { return ask.record().time.start <= stalled_before; };
+  for (const auto& ask : kernel.asks().find_all(has_stalled)) {
+    const endpoint* const target = ask->target();
+    if (target != nullptr && !target->is_remote() && target->path().starts_with("/user/")) ++counts[target->path()];
+  }
+  if (counts.empty()) return;
+  constexpr std::size_t names_max = 10;
+  std::string names;
+  std::size_t total = 0;
+  for (std::size_t index = 0; const auto& [path, count] : counts) {
+    total += count;
+    if (index < names_max) names += (index == 0 ? "" : ", ") + path;
+    if (index++ == names_max) names += ", ...";
+  }
+  kernel.write(event{severity::warning, "answers_given_up"}
+                   .with("actors", names)
+                   .with("count", total)
+                   .with("message",
+                         "the shutdown no longer waits for these actors to answer their open requests; this is normal "
+                         "for long polls, but otherwise raise the shutdown timeout"));
+}
+
 class settler final : public actor<settling_step> {
  public:
   settler(std::unique_ptr<settling_scope> scope, const stop_schedule& times, placed_actors placed)
       : scope_{std::move(scope)}, times_{times}, placed_{placed} {}
 
   void on_start(context& self) override {
-    // Limit the wait for the answers to other nodes' requests, because an actor may keep a `reply_to` forever. Use the
-    // default timeout, since the asker's own is unknown here.
-    owed_until_ = self.now() + default_ask_timeout;
     self.after(times_.settled_by - self.now(), {settling_event::timeout});
     self.after(times_.patient_until - self.now(), {settling_event::probe_due});
     begin_round(self);
@@ -124,9 +147,14 @@ class settler final : public actor<settling_step> {
     }
   }
 
+  void on_stop(context& self) override {
+    if (self.now() >= times_.patient_until) report_open_requests(*self.kernel_cell().shared_kernel(), times_);
+  }
+
  private:
   void handle_round(context& self, bool has_found_work) {
-    if (self.kernel_cell().kernel().owed_answers != 0 && self.now() < owed_until_) {
+    // Limit the wait for the answers to other nodes' requests, because an actor may keep a `reply_to` forever.
+    if (!self.kernel_cell().kernel().owed_answers.empty() && self.now() < times_.patient_until) {
       self.after(poll_interval, {settling_event::round_ended, /*has_found_work=*/true});
       return;
     }
@@ -159,7 +187,6 @@ class settler final : public actor<settling_step> {
   const std::unique_ptr<settling_scope> scope_;
   const stop_schedule times_;
   const placed_actors placed_;
-  instant owed_until_{};
   int rounds_{0};
   int idle_rounds_{0};
   int idle_probes_{0};
@@ -172,7 +199,7 @@ void settle(const std::shared_ptr<kernel_state>& kernel, const stop_schedule& ti
   auto scope = std::make_unique<settling_scope>(kernel, std::move(on_done));
   const auto is_at_rest = [&] {
     return kernel->active_user_actors(placed).empty() && !kernel->asks().hold_until_ended(/*token=*/nullptr) &&
-           kernel->owed_answers == 0;
+           kernel->owed_answers.empty();
   };
   int idle_rounds = 0;
   while (idle_rounds < idle_rounds_needed && is_at_rest()) ++idle_rounds;

@@ -59,6 +59,12 @@ result<cell::init_args> prepare_spawn(const spawn_location& location, const spaw
                 "cannot spawn the actor '{}': supervision::window must be above 0, and supervision::backoff 0 or more",
                 options.name);
   }
+  if (const auto& rules = options.on_failure;
+      rules.backoff_max != duration{0} && (rules.backoff == duration{0} || rules.backoff_max < rules.backoff)) {
+    return fail(errc::invalid_argument,
+                "cannot spawn the actor '{}': with supervision::backoff_max, backoff must be above 0 and not above it",
+                options.name);
+  }
   if (options.is_brief && options.threads != actor_threads::shared) {
     return fail(errc::invalid_argument,
                 "the actor '{}' sets is_brief, which needs actor_threads::shared, not actor_threads::{}", options.name,

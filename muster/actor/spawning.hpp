@@ -52,10 +52,10 @@ template <typename M>
 /// The `spawn` functions of `actor_system` (top-level actors) and `actor_context` (children).
 ///
 /// - `spawn<api_actor>("api", args...)` constructs an instance from copies of the arguments, when the actor first runs
-///   and at each restart.
+///   and at each restart. The copies live as long as the instance, so it may keep references to them.
 /// - `spawn<message>("name", function)` calls `function(self, message)` or `function(message)` for each message. `self`
-///   is the `actor_context`. A restart begins with a fresh copy of the function. If the message names its reply, the
-///   function returns it.
+///   is the `actor_context`. A restart begins with a fresh copy of the function. The function answers a request by
+///   returning the reply, or an `awaitable` of it.
 /// - On failure, `spawn` throws `refused` and `try_spawn` returns an error.
 /// - Both accept `spawn_options` instead of the name.
 template <typename Derived>

@@ -31,6 +31,9 @@ struct supervision {
   /// Internal: if true, an instance that has thrown an exception is kept until its other coroutines have finished. It
   /// is set for services that are started with `offer`, unless the program has configured a stop or a backoff.
   bool spares_coroutines{false};
+  /// If this is above 0, the backoff is exponential: it doubles with each restart, up to this limit. It returns to
+  /// `backoff` once an instance has run for this long.
+  duration backoff_max{0};
 };
 
 }  // namespace muster

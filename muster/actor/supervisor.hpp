@@ -1,13 +1,15 @@
 #pragma once
 
+#include <algorithm>
 #include <vector>
 
 #include "muster/actor/supervision.hpp"
+#include "muster/actor/timer_key.hpp"
 #include "muster/base/instant.hpp"
 
 namespace muster::actor_kernel {
 
-/// Applies the restart limit of an actor's `supervision`. Only the actor's turns use it.
+/// Applies the restart limit and the backoff of an actor's `supervision`. Only the actor's turns use it.
 class supervisor {
  public:
   explicit supervisor(const supervision& rules) noexcept : rules_{rules} {}
@@ -20,10 +22,19 @@ class supervisor {
     failure_times_.push_back(now);
     return failure_times_.size() <= rules_.restarts_max;
   }
+  /// Returns the delay of the restart after a failure at `now`.
+  [[nodiscard]] duration next_backoff(instant now) noexcept {
+    const bool keeps_failing = backoff_ != duration{0} && now - restarted_at_ < rules_.backoff_max;
+    backoff_ = keeps_failing ? backoff_ + std::min(backoff_, rules_.backoff_max - backoff_) : rules_.backoff;
+    restarted_at_ = deadline_after(now, backoff_);
+    return backoff_;
+  }
 
  private:
   const supervision rules_;
   std::vector<instant> failure_times_;
+  duration backoff_{0};
+  instant restarted_at_{};
 };
 
 }  // namespace muster::actor_kernel

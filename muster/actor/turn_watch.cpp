@@ -31,6 +31,8 @@ std::string in_milliseconds(duration time) {
 
 }  // namespace
 
+constinit const message_type blocking_operation{"run_blocking", {}};
+
 // --- the watched threads ---
 
 turn_watch::watched_thread::watched_thread(turn_watch& watch) : watch_{watch} {
@@ -99,6 +101,8 @@ instant turn_watch::check(instant now) {
         thread->is_slow_ = false;
       } else if (thread->is_slow_) {
         still_slow.push_back(thread);
+      } else if (thread->operation_ == &blocking_operation) {
+        continue;  // a blocking call is meant to take long
       } else if (auto handler = now - thread->seen_since_ >= limit ? handler_of(*thread, now) : std::nullopt) {
         thread->is_slow_ = true;
         begun.push_back({*std::move(handler), thread, thread->seen_since_});

@@ -13,6 +13,9 @@
 
 namespace muster::actor_kernel {
 
+/// The operation of a thread that runs a function for `run_blocking`.
+extern const message_type blocking_operation;
+
 /// A watchdog that logs slow turns while they are still running. A hung thread cannot report itself, so each thread
 /// only records what it is running, and a separate thread calls `check`. Recording takes no lock and reads no clock.
 /// Thread-safe.

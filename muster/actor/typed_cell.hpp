@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string_view>
 #include <tuple>
 #include <type_traits>
@@ -76,6 +77,18 @@ class call_envelope final : public envelope {
   const work_context origin_;
   Function function_;
 };
+
+/// Returns a function that any thread may call with the result of an ask. It calls `on_reply` in a turn of `asker`.
+template <typename Reply, typename OnReply>
+[[nodiscard]] auto answer_in_turn(cell& asker, OnReply on_reply) {
+  return [to = boost::intrusive_ptr<cell>{&asker}, origin = asker.work().for_later(),
+          on_reply = std::move(on_reply)](result<Reply> answer) mutable {
+    auto call = [on_reply = std::move(on_reply), answer = std::move(answer)]() mutable {
+      std::invoke(on_reply, std::move(answer));
+    };
+    to->signal(make_envelope<call_envelope<decltype(call)>>(origin, std::move(call)));
+  };
+}
 
 /// The `cell` (mailbox and run-time state) of an actor that takes messages of type M.
 template <typename M>
@@ -192,33 +205,67 @@ class typed_instance_factory final : public instance_factory<typename A::message
 
   [[nodiscard]] std::unique_ptr<actor<typename A::message_type>> make() override {
     if constexpr (is_copyable) {
-      return std::apply([](const Args&... args) { return make_actor<A>(Args(args)...); }, arguments_);
+      return std::apply(construct, copies_.emplace(std::as_const(arguments_)));
     } else {
-      return std::apply([](Args&... args) { return make_actor<A>(std::move(args)...); }, arguments_);
+      return std::apply(construct, arguments_);
     }
   }
   [[nodiscard]] bool can_restart() const noexcept override { return is_copyable; }
 
  private:
   static constexpr bool is_copyable = (std::is_copy_constructible_v<Args> && ...);
+
+  static auto construct(Args&... args) { return make_actor<A>(std::move(args)...); }
+
   std::tuple<Args...> arguments_;
+  // The arguments of the current instance. They outlive it, because its constructor may keep references to them.
+  std::optional<std::tuple<Args...>> copies_;
 };
 
-/// An actor that calls one function for each message.
+/// An actor that calls one function for each message. Unlike a `handler_actor`, it passes a variant on whole, and
+/// ignores a result that is neither an answer nor an `awaitable`. Programs of earlier releases rely on both.
 template <typename M, typename Function>
 class function_actor final : public actor<M> {
  public:
-  explicit function_actor(Function function) : function_{std::move(function)} {}
+  explicit function_actor(Function function) : call_{std::move(function)} {}
   void receive(actor_context<M>& self, M message) override {
-    if constexpr (std::is_invocable_v<Function&, actor_context<M>&, M>) {
-      std::invoke(function_, self, std::move(message));
+    if constexpr (std::is_void_v<returned>) {
+      call_(self, std::move(message));
+    } else if constexpr (is_variant<M>) {
+      std::visit([&](const auto& content) { call_and_answer(self, message, content); }, message);
     } else {
-      std::invoke(function_, std::move(message));
+      call_and_answer(self, message, message);
     }
   }
 
  private:
-  Function function_;
+  struct caller {
+    Function function;
+
+    decltype(auto) operator()(actor_context<M>& self, M&& message) {
+      if constexpr (std::is_invocable_v<Function&, actor_context<M>&, M>) {
+        return std::invoke(function, self, std::move(message));
+      } else {
+        return std::invoke(function, std::move(message));
+      }
+    }
+  };
+  using returned = std::remove_cvref_t<std::invoke_result_t<caller&, actor_context<M>&, M>>;
+
+  template <typename A>
+  void call_and_answer(actor_context<M>& self, M& message, const A& content) {
+    if constexpr (answers_reply_to<returned, A>) {
+      handle_and_answer<reply_of<A>>(call_, self, std::move(message), content.reply_to);
+    } else if constexpr (is_awaitable<returned>) {
+      using value = typename value_of_awaitable<returned>::type;
+      using unsent = std::conditional_t<std::is_void_v<value>, std::monostate, value>;
+      handle_and_answer<value>(call_, self, std::move(message), actor_ref<unsent>{});
+    } else {
+      static_cast<void>(call_(self, std::move(message)));
+    }
+  }
+
+  caller call_;
 };
 
 /// True if A can be constructed from these arguments. Unlike `std::is_constructible`, it allows a private destructor,
@@ -330,6 +377,11 @@ duration actor_context<M>::time_left() const {
 }
 
 template <typename M>
+std::stop_token actor_context<M>::get_stop_token() const {
+  return cell_in_turn().instance().cancellation().token_of(cell_);
+}
+
+template <typename M>
 bool actor_context<M>::is_running_inline() const noexcept {
   return cell_.is_running_inline();
 }
@@ -340,13 +392,13 @@ void actor_context<M>::write(const event& entry) const {
 }
 
 template <typename M>
-void actor_context<M>::call_when_drained() noexcept {
-  cell_.call_when_drained();
+void actor_context<M>::call_when_drained() {
+  cell_in_turn().call_when_drained();
 }
 
 template <typename M>
 void actor_context<M>::stop() {
-  cell_.life().quit();
+  cell_in_turn().life().quit();
 }
 
 template <typename M>
@@ -356,57 +408,64 @@ void actor_context<M>::stop(const any_ref& target, stop_when stop_mode) const {
 
 template <typename M>
 void actor_context<M>::watch(const any_ref& target) {
-  cell_.instance().watch(target, /*notification=*/nullptr);
+  cell_in_turn().instance().watch(target, /*notification=*/nullptr);
 }
 
 template <typename M>
 void actor_context<M>::watch(const any_ref& target, M notification) {
-  cell_.instance().watch(target,
-                         actor_kernel::make_envelope<actor_kernel::message_envelope<M>>(std::move(notification)));
+  cell_in_turn().instance().watch(
+      target, actor_kernel::make_envelope<actor_kernel::message_envelope<M>>(std::move(notification)));
 }
 
 template <typename M>
 void actor_context<M>::unwatch(const any_ref& target) {
-  cell_.instance().unwatch(target);
+  cell_in_turn().instance().unwatch(target);
 }
 
 template <typename M>
 timer_id actor_context<M>::after(any_duration delay, M message) {
-  return cell_.instance().set_timer(delay, /*period=*/duration{0},
-                                    actor_kernel::make_envelope<actor_kernel::message_envelope<M>>(std::move(message)));
+  return cell_in_turn().instance().set_timer(
+      delay, /*period=*/duration{0},
+      actor_kernel::make_envelope<actor_kernel::message_envelope<M>>(std::move(message)));
 }
 
 template <typename M>
 timer_id actor_context<M>::every(any_duration period, M message) requires std::copy_constructible<M> {
-  return actor_kernel::start_periodic_timer<M>(cell_, period, std::move(message));
+  return actor_kernel::start_periodic_timer<M>(cell_in_turn(), period, std::move(message));
 }
 
 template <typename M>
 template <actor_kernel::copyable_alternative_of<M> A>
 timer_id actor_context<M>::every(any_duration period, A message) {
-  return actor_kernel::start_periodic_timer<M>(cell_, period, std::move(message));
+  return actor_kernel::start_periodic_timer<M>(cell_in_turn(), period, std::move(message));
 }
 
 template <typename M>
 bool actor_context<M>::cancel(timer_id id) {
-  return cell_.instance().cancel_timer(id);
+  return cell_in_turn().instance().cancel_timer(id);
 }
 
 template <typename M>
 template <typename Reply, typename Request, typename MakeRequest, typename OnReply>
 void actor_context<M>::ask(const actor_ref<Request>& target, MakeRequest&& make_request, any_duration timeout,
                            OnReply&& on_reply) {
-  actor_kernel::ask<Reply>(
-      cell_.shared_kernel(), target, std::forward<MakeRequest>(make_request), timeout,
-      [asker = boost::intrusive_ptr<actor_kernel::cell>{&cell_}, origin = cell_.work().for_later(),
-       on_reply = std::decay_t<OnReply>(std::forward<OnReply>(on_reply))](result<Reply> answer) mutable {
-        auto call = [on_reply = std::move(on_reply), answer = std::move(answer)]() mutable {
-          std::invoke(on_reply, std::move(answer));
-        };
-        asker->signal(
-            actor_kernel::make_envelope<actor_kernel::call_envelope<decltype(call)>>(origin, std::move(call)));
-      },
-      &cell_);
+  actor_kernel::ask<Reply>(cell_.shared_kernel(), target, std::forward<MakeRequest>(make_request), timeout,
+                           actor_kernel::answer_in_turn<Reply>(cell_in_turn(), std::forward<OnReply>(on_reply)),
+                           &cell_);
+}
+
+template <typename M>
+template <typename Target, actor_kernel::askable Request, typename OnReply>
+void actor_context<M>::ask(const actor_ref<Target>& target, Request request, any_duration timeout, OnReply on_reply) {
+  auto complete = actor_kernel::answer_in_turn<actor_kernel::answer_type<Request>>(cell_in_turn(), std::move(on_reply));
+  actor_kernel::ask_request(cell_.shared_kernel(), target, std::move(request), timeout, std::move(complete), &cell_);
+}
+
+template <typename M>
+template <actor_kernel::ask_target Router, actor_kernel::askable Request, typename OnReply>
+void actor_context<M>::ask(const Router& target, Request request, any_duration timeout, OnReply on_reply) {
+  auto complete = actor_kernel::answer_in_turn<actor_kernel::answer_type<Request>>(cell_in_turn(), std::move(on_reply));
+  target.start_ask(std::move(request), timeout, std::move(complete), &cell_);
 }
 
 template <typename M>
@@ -417,7 +476,7 @@ void actor_context<M>::unhandled() const {
 
 template <typename M>
 actor_kernel::spawn_location actor_context<M>::here() const {
-  return actor_kernel::location_of_children(cell_);
+  return actor_kernel::location_of_children(cell_in_turn());
 }
 
 }  // namespace muster

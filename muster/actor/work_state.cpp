@@ -64,7 +64,7 @@ void work_state::when_done(std::shared_ptr<work_state> work, task then) {
     throw std::logic_error{"one awaitable cannot answer two requests; return a separate awaitable for each request"};
   }
   if (work->is_done_) return then();
-  if (work->is_coroutine) {
+  if (work->is_coroutine || work->is_promise) {
     work->then_ = std::move(then);
   } else {
     await_and_call(std::move(work), std::move(then));

@@ -41,7 +41,8 @@ class work_state {
     return is_coroutine || (!is_done_ && (sleeps_until > times.drained_by || asked_at <= now - times.stall_time));
   }
   /// Calls `then` when the work is done, or immediately if it already is. Until then the work counts as one of the
-  /// owner's coroutines, and a stop or restart destroys `then`. Throws `std::logic_error` at a second call.
+  /// owner's coroutines, unless it is a promise, which a later message may have to fulfil. After a stop or restart,
+  /// `then` is not called. Throws `std::logic_error` at a second call.
   static void when_done(std::shared_ptr<work_state> work, task then);
   /// Marks the work as done, and wakes the coroutines that await it, unless a stop or restart has destroyed them.
   void handle_done();
@@ -54,6 +55,7 @@ class work_state {
   instant sleeps_until{instant::min()};
   instant asked_at{instant_never};
   bool is_coroutine{false};
+  bool is_promise{false};
   bool is_taken{false};
 
  private:

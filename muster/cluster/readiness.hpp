@@ -12,7 +12,7 @@ namespace muster::cluster {
 /// So a later failure of the arbiter does not make all nodes unready together. Thread-safe.
 class readiness {
  public:
-  enum class need : std::uint8_t { listings, arbiter, program };
+  enum class need : std::uint8_t { listings, arbiter, program, no_shutdown };
 
   void await(need awaited) noexcept { open_[static_cast<std::size_t>(awaited)] = true; }
   void meet(need met) noexcept { open_[static_cast<std::size_t>(met)] = false; }
@@ -23,19 +23,20 @@ class readiness {
       case need::listings: return "it does not have the registrations of the other members yet";
       case need::arbiter: return "it has not reached its arbiter yet";
       case need::program: return "its program is still starting";
+      case need::no_shutdown: return "its program is shutting down";
     }
     return {};
   }
   /// Describes the first unmet condition. Empty if all are met.
   [[nodiscard]] std::string_view obstacle() const noexcept {
-    for (const need each : {need::listings, need::arbiter, need::program}) {
+    for (const need each : {need::no_shutdown, need::listings, need::arbiter, need::program}) {
       if (awaits(each)) return phrase_of(each);
     }
     return {};
   }
 
  private:
-  std::array<std::atomic<bool>, 3> open_{};
+  std::array<std::atomic<bool>, 4> open_{};
 };
 
 }  // namespace muster::cluster

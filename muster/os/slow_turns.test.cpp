@@ -72,13 +72,23 @@ TEST_F(a_slow_turn, of_a_timer_is_logged_with_its_message) {
   expect_named("/user/baker#", "test.slow_turns.bake");
 }
 
-TEST_F(a_slow_turn, in_run_blocking_is_logged_under_the_actor_that_waits_for_it) {
-  const auto baker = system_.spawn<bake>("baker", [this](auto& self, bake) -> awaitable<void> {
-    auto baked = self.run_blocking([](const std::shared_future<void>& door) { door.wait(); }, opened_);
+TEST_F(a_slow_turn, is_not_reported_for_a_long_call_in_run_blocking) {
+  const auto has_begun = std::make_shared<std::promise<void>>();
+  const auto waiter = system_.spawn<bake>("waiter", [&](auto& self, bake) -> awaitable<void> {
+    auto baked = self.run_blocking(
+        [](const std::shared_ptr<std::promise<void>>& begun, const std::shared_future<void>& door) {
+          begun->set_value();
+          door.wait();
+        },
+        has_begun, opened_);
     co_await baked;
   });
-  baker.tell({});
-  expect_named("/user/baker/", "run_blocking");
+  waiter.tell({});
+  has_begun->get_future().wait();
+  // This turn begins later, so the watchdog would have reported the blocking call before it.
+  system_.spawn<bake>("baker", [this](bake) { opened_.wait(); }).tell({});
+  expect_named("/user/baker#", "test.slow_turns.bake");
+  for (const auto& line : log_.lines()) EXPECT_EQ(line.find("run_blocking"), std::string::npos) << line;
 }
 
 TEST_F(a_slow_turn, of_many_actors_at_once_is_counted_but_does_not_flood_the_log) {

@@ -2,6 +2,7 @@
 
 #include <pthread.h>
 #include <signal.h>
+#include <unistd.h>
 
 #include <atomic>
 #include <cerrno>
@@ -20,7 +21,23 @@ void handle_stop_signal(int /*number*/) {
   errno = saved_errno;
 }
 
+void exit_at_signal(int number) {
+  constexpr int status_base = 128;  // as a shell reports a signal
+  ::_exit(status_base + number);
+}
+
 }  // namespace
+
+bool obey_stop_signals_as_process_one() noexcept {
+  if (::getpid() != 1) return false;
+  for (const int number : {SIGINT, SIGTERM}) {
+    struct sigaction action {};
+    if (::sigaction(number, nullptr, &action) != 0 || action.sa_handler != SIG_DFL) continue;
+    action.sa_handler = exit_at_signal;
+    ::sigaction(number, &action, nullptr);
+  }
+  return true;
+}
 
 stop_request::stop_request() noexcept { ::sem_init(&requests_, /*pshared=*/0, /*value=*/0); }
 stop_request::~stop_request() { ::sem_destroy(&requests_); }
@@ -45,13 +62,17 @@ void stop_request::wait(const std::function<void()>& on_ready) {
   sigset_t mask;
   ::pthread_sigmask(SIG_UNBLOCK, &both, &mask);
 
-  on_ready();
-  while (::sem_wait(&requests_) != 0) MUSTER_INVARIANT(errno == EINTR, "a wait fails only when it is interrupted");
+  wait_without_signals(on_ready);
 
   ::pthread_sigmask(SIG_SETMASK, &mask, nullptr);
   ::sigaction(SIGINT, &on_interrupt, nullptr);
   ::sigaction(SIGTERM, &on_termination, nullptr);
   awaited_request = nullptr;
+}
+
+void stop_request::wait_without_signals(const std::function<void()>& on_ready) {
+  on_ready();
+  while (::sem_wait(&requests_) != 0) MUSTER_INVARIANT(errno == EINTR, "a wait fails only when it is interrupted");
 }
 
 }  // namespace muster::os

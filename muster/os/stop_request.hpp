@@ -20,9 +20,15 @@ class stop_request {
   /// Installs the signal handlers, calls `on_ready`, and blocks until a stop is requested. Only one thread of the
   /// process may wait at a time.
   void wait(const std::function<void()>& on_ready);
+  /// Calls `on_ready`, and blocks until `make` is called.
+  void wait_without_signals(const std::function<void()>& on_ready);
 
  private:
   sem_t requests_{};
 };
+
+/// Makes SIGINT and SIGTERM end process 1 of a container as they end any other process. The kernel would drop them,
+/// because that process has no handler. Returns false, and does nothing, in any other process.
+bool obey_stop_signals_as_process_one() noexcept;
 
 }  // namespace muster::os

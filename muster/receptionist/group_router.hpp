@@ -23,7 +23,9 @@ class group_router : public router<T, group_router<T>> {
 
  public:
   group_router(receptionist::handle services, service_key<T> key, typename base::choice strategy = base::round_robin())
-      : base{std::move(strategy)}, receptionist_{std::move(services)}, key_{std::move(key)} {}
+      : base{std::move(strategy), receptionist::shared_turn_counter(services.kernel(), key.hash())},
+        receptionist_{std::move(services)},
+        key_{std::move(key)} {}
   /// Internal: used by `service_host::service`. If `is_service` is true, `tell` buffers messages for up to 5 s until
   /// the key's first actor is known.
   group_router(receptionist::handle services, service_key<T> key, typename base::choice strategy, bool is_service)

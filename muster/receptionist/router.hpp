@@ -41,13 +41,12 @@ class router {
   /// `refused`.
   using choice = std::function<std::size_t(std::span<const actor_ref<T>> refs, const T& message)>;
 
-  /// Chooses each actor in turn.
+  /// Chooses each actor in turn. Each new router starts one actor further than the previous one for the same target.
   [[nodiscard]] static choice round_robin() { return in_turn(std::make_shared<std::atomic<std::size_t>>(0)); }
   /// Internal: like `round_robin`, with a counter that several routers share.
-  [[nodiscard]] static choice in_turn(std::shared_ptr<std::atomic<std::size_t>> counter) {
-    return non_sticky{[next = std::move(counter)](auto refs, const T&) {
-      return next->fetch_add(1, std::memory_order_relaxed) % count_of(refs);
-    }};
+  [[nodiscard]] static choice in_turn(const receptionist::turn_counter& next) {
+    return non_sticky{
+        [next](auto refs, const T&) { return next->fetch_add(1, std::memory_order_relaxed) % count_of(refs); }, next};
   }
   /// Chooses uniformly at random. The same seed gives the same sequence.
   [[nodiscard]] static choice random(std::uint64_t seed) {
@@ -80,6 +79,7 @@ class router {
   /// Applies the strategy `among` to this node's actors, or to the remote actors if there is no local one.
   [[nodiscard]] static choice prefer_local(choice among = round_robin()) {
     const bool stays_non_sticky = is_non_sticky(among);
+    auto turn = turn_counter_of(among);
     choice local_first = [among = std::move(among)](auto refs, const T& message) {
       std::vector<actor_ref<T>> local;
       std::ranges::copy_if(refs, std::back_inserter(local), [](const any_ref& ref) { return !ref.is_remote(); });
@@ -87,7 +87,7 @@ class router {
       return static_cast<std::size_t>(std::ranges::find(refs, receptionist::ref_at(local, among(local, message))) -
                                       refs.begin());
     };
-    return stays_non_sticky ? non_sticky{std::move(local_first)} : local_first;
+    return stays_non_sticky ? non_sticky{std::move(local_first), std::move(turn)} : local_first;
   }
 
   /// Sends to one actor. If there is none, the message becomes a dead letter. While the node is still gathering
@@ -185,7 +185,13 @@ class router {
   [[nodiscard]] std::size_t in_flight_to(const any_ref& ref) const { return loads_.in_flight(ref); }
 
  protected:
-  explicit router(choice strategy) : strategy_{std::move(strategy)} {}
+  /// `shared_turn` is the counter of all routers with the same target, or null. A round robin that has not been used
+  /// yet starts at its value, so that short-lived routers do not all choose the same actor.
+  explicit router(choice strategy, const receptionist::turn_counter& shared_turn = nullptr)
+      : strategy_{std::move(strategy)}, loads_{shared_turn} {
+    const auto own_turn = turn_counter_of(strategy_);
+    if (shared_turn && own_turn && own_turn != shared_turn && *own_turn == 0) *own_turn = (*shared_turn)++;
+  }
 
   /// Whether the router buffers messages until this node knows the routees. If `Derived` redefines this constant as
   /// true, it must also supply `early()`, `early_key()`, `is_gathering()` and `awaits_first_routee()`.
@@ -257,10 +263,14 @@ class router {
   /// Marks a strategy that treats all actors as interchangeable, such as round robin.
   struct non_sticky {
     choice choose;
+    receptionist::turn_counter turn{};  ///< null unless the strategy is a round robin
     std::size_t operator()(std::span<const actor_ref<T>> refs, const T& message) const { return choose(refs, message); }
   };
   [[nodiscard]] static bool is_non_sticky(const choice& strategy) noexcept {
     return strategy.template target<non_sticky>() != nullptr;
+  }
+  [[nodiscard]] static receptionist::turn_counter turn_counter_of(const choice& strategy) noexcept {
+    return is_non_sticky(strategy) ? strategy.template target<non_sticky>()->turn : nullptr;
   }
 
   [[nodiscard]] actor_ref<T> pick_except(const T& message, std::span<const receptionist::refuser> refusers) const {

@@ -1,24 +1,18 @@
 #include "muster/receptionist/service_host.hpp"
 
-#include <array>
 #include <limits>
 
-namespace muster {
+#include "muster/actor/kernel_state.hpp"
 
-/// The routers' round-robin counters, indexed by a key's hash. The array has a fixed size to bound memory, because a
-/// program may create any number of keys.
-struct service_host::turn_counters {
-  std::array<std::atomic<std::size_t>, 1024> by_hash{};
-};
+namespace muster {
 
 service_host::service_host(actor_system& system, std::shared_ptr<muster::cluster::node> cluster_node)
     : system_{&system},
       cluster_{std::move(cluster_node)},
-      receptionist_{muster::receptionist::start(system, cluster_)},
-      turns_{std::make_shared<turn_counters>()} {}
+      receptionist_{muster::receptionist::start(system, cluster_)} {}
 
 void service_host::begin_turns_at(std::uint32_t first_turn) const noexcept {
-  for (auto& counter : turns_->by_hash) counter.store(first_turn, std::memory_order_relaxed);
+  for (auto& counter : system_->kernel()->routing_counters()) counter.store(first_turn, std::memory_order_relaxed);
 }
 
 void service_host::check_may_offer(const any_key& key) const {
@@ -33,16 +27,13 @@ spawn_options service_host::with_restarts(spawn_options options, bool can_restar
     // Restart without a limit, so that bad requests cannot stop a service.
     options.on_failure = {supervision::action::restart, std::numeric_limits<std::size_t>::max(),
                           /*window=*/std::chrono::seconds{1}, given.backoff};
+    options.on_failure.backoff_max = given.backoff_max;
   }
   // When one coroutine throws, keep the actor's other coroutines running. Do not keep them if the program has
   // configured a stop or a backoff, because both mean that all of the actor's work should end.
   options.on_failure.spares_coroutines =
       given.backoff == duration{0} && (given.is_unchosen || given.on_failure == supervision::action::restart);
   return options;
-}
-
-std::shared_ptr<std::atomic<std::size_t>> service_host::turn_counter_of(const any_key& key) const {
-  return {turns_, &turns_->by_hash.at(key.hash() % turns_->by_hash.size())};
 }
 
 }  // namespace muster

@@ -16,6 +16,18 @@ struct service_options {
   bool prefers_local{false};  ///< use the actors of other nodes only while this node has none
 };
 
+namespace receptionist {
+
+/// Internal: implements `service_host::service` and `actor_context::service`.
+template <typename T>
+[[nodiscard]] group_router<T> service_router(handle services, const service_key<T>& key, service_options options) {
+  auto in_turn = group_router<T>::in_turn(shared_turn_counter(services.kernel(), key.hash()));
+  if (options.prefers_local) in_turn = group_router<T>::prefer_local(std::move(in_turn));
+  return {std::move(services), key, std::move(in_turn), /*is_service=*/true};
+}
+
+}  // namespace receptionist
+
 /// Lets a program offer services under keys, and call services. It is a thin layer over an actor system and its
 /// receptionist. A program uses the subclass `muster::node`; a test creates a `service_host` for each simulated node.
 /// Any thread may use it, and copies are cheap.
@@ -62,9 +74,7 @@ class service_host {
   /// 5 s.
   template <typename T>
   [[nodiscard]] group_router<T> service(const service_key<T>& key, service_options options = {}) const {
-    auto in_turn = group_router<T>::in_turn(turn_counter_of(key));
-    if (options.prefers_local) in_turn = group_router<T>::prefer_local(std::move(in_turn));
-    return {receptionist_, key, std::move(in_turn), /*is_service=*/true};
+    return muster::receptionist::service_router(receptionist_, key, options);
   }
 
   /// Spawns an actor. A shorthand for `system().spawn`.
@@ -89,16 +99,24 @@ class service_host {
   void begin_turns_at(std::uint32_t first_turn) const noexcept;
 
  private:
-  struct turn_counters;
-
   void check_may_offer(const any_key& key) const;
   [[nodiscard]] static spawn_options with_restarts(spawn_options options, bool can_restart);
-  [[nodiscard]] std::shared_ptr<std::atomic<std::size_t>> turn_counter_of(const any_key& key) const;
 
   actor_system* system_;
   std::shared_ptr<muster::cluster::node> cluster_;
   muster::receptionist::handle receptionist_;
-  std::shared_ptr<turn_counters> turns_;
 };
+
+template <typename M>
+template <typename T>
+group_router<T> actor_context<M>::service(const service_key<T>& key) const {
+  return service(key, {});
+}
+
+template <typename M>
+template <typename T>
+group_router<T> actor_context<M>::service(const service_key<T>& key, service_options options) const {
+  return muster::receptionist::service_router(receptionist(), key, options);
+}
 
 }  // namespace muster

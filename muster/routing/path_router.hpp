@@ -62,7 +62,7 @@ class path_router : public router<T, path_router<T>> {
   /// node, an invalid path or role, or a system that is stopping.
   path_router(actor_system& system, const std::shared_ptr<cluster::node>& cluster_node, const well_known_path<T>& path,
               std::string role = {}, typename base::choice strategy = base::round_robin())
-      : base{std::move(strategy)},
+      : base{std::move(strategy), receptionist::shared_turn_counter(system.kernel(), gossip::hash_text(path.text()))},
         kernel_{system.kernel()},
         follower_{std::make_shared<routing::path_follower>(
             system, cluster_node, path.text(), std::move(role),

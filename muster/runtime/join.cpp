@@ -144,6 +144,12 @@ result<std::shared_ptr<node>> try_join(actor_system& system, join_options settin
                                               .unique_suffix = fmt::format("{:06x}", os::entropy_seed() % suffix_count),
                                               .has_ice = ice != nullptr});
   if (!plan) return fail(std::move(plan).error());
+  for (const auto& [key, meant] : plan->intended_keys) {
+    system.write(event{severity::warning, "property_ignored"}
+                     .with("key", key)
+                     .with("probably_meant", meant)
+                     .with("message", "the node ignores this property; if it is meant for the node, correct its name"));
+  }
   if (auto usable = check_seeds_can_answer(*plan); !usable) return fail(std::move(usable).error());
   if (auto names = message::check_message_names(); !names) return fail(std::move(names).error());
   // Guests may use at most half of the sockets, which leaves file descriptors for the members and for the program.

@@ -25,6 +25,7 @@
 #include "muster/os/clock.hpp"
 #include "muster/os/file.hpp"
 #include "muster/os/name_resolver.hpp"
+#include "muster/runtime/stray_settings.hpp"
 
 namespace muster::cluster {
 namespace {
@@ -347,6 +348,11 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
   properties.skip("receptionist.");
   properties.refuse_unknown(fmt::format("receptionist.* and {}", fmt::join(properties.known_names(), ", ")));
   if (!properties.outcome()) return fail(properties.outcome().error());
+  for (const auto& [key, value] : settings.properties) {
+    if (auto meant = intended_key(key, properties.known_names()); !meant.empty()) {
+      out.intended_keys[key] = std::move(meant);
+    }
+  }
 
   const auto option_or_property = [](std::string& option, std::string& property) {
     return option.empty() ? std::move(property) : std::move(option);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -36,6 +37,7 @@ struct join_plan {
   bool has_default_address{false};  ///< the node listens on the default loopback address, and publishes no other
   std::string http;
   std::optional<duration> slow_turn;  ///< the threshold above which the thread pool reports a turn as slow
+  std::map<std::string, std::string> intended_keys;  ///< ignored properties that are probably typos, and the right keys
 };
 
 /// Facts about this process, from which defaults are derived.

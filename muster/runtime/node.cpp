@@ -7,6 +7,9 @@
 #include <fmt/ranges.h>
 
 #include "muster/actor/kernel_state.hpp"
+#include "muster/base/ascii.hpp"
+#include "muster/base/control_characters.hpp"
+#include "muster/cluster/readiness.hpp"
 #include "muster/config/endpoint_text.hpp"
 #include "muster/os/actor_pool.hpp"
 #include "muster/os/entropy.hpp"
@@ -15,6 +18,9 @@
 
 namespace muster {
 namespace {
+
+// Do this before `main`, because a program may load its data before it creates its node.
+[[maybe_unused]] const bool obeys_stop_signals = os::obey_stop_signals_as_process_one();
 
 [[noreturn]] void exit_with(int status, std::FILE* stream, const std::string& text) {
   std::fputs(text.c_str(), stream);
@@ -27,14 +33,25 @@ std::shared_ptr<actor_executor> make_pool(const node_options& options) {
   return *std::move(pool);
 }
 
+event_log* choose_log(const node_options& options, const config::property_map& properties) {
+  const auto text = config::value_of(properties, cluster::log_level_property);
+  if (text.empty() || options.log != &standard_error_log()) return options.log;
+  for (const auto level : {severity::trace, severity::debug, severity::info, severity::warning, severity::error}) {
+    if (in_lower_case(text) == to_string(level)) return &standard_error_log(level);
+  }
+  throw refused{{errc::invalid_argument, fmt::format("{} is '{}'; expected error, warning, info, debug or trace",
+                                                     cluster::log_level_property, printable(text))}};
+}
+
 }  // namespace
 
 struct node::parts {
   parts(muster::cluster::join_options settings, const node_options& wanted)
       : shutdown_timeout{wanted.shutdown_timeout},
+        handles_signals{wanted.handles_signals},
         system{"muster",
                {.runs_on = make_pool(wanted),
-                .log = wanted.log,
+                .log = choose_log(wanted, settings.properties),
                 .shutdown_timeout = shutdown_timeout,
                 .hooks = wanted.hooks}} {
     system.kernel()->on_shutdown([this] { stop.make(); });
@@ -66,10 +83,32 @@ struct node::parts {
     }
   }
 
+  /// Runs the steps from `before_leaving`, and returns the first failure.
+  result<void> run_leaving_steps() {
+    cluster->readiness().await(muster::cluster::readiness::need::no_shutdown);
+    result<void> outcome;
+    const auto note_failure = [&](std::string_view cause) {
+      if (outcome) outcome = fail(errc::unavailable, "a step of the shutdown threw an exception: {}", printable(cause));
+    };
+    const auto steps = leaving_steps.with([](auto& added) { return std::exchange(added, {}); });
+    for (auto step = steps.rbegin(); step != steps.rend(); ++step) {
+      try {
+        (*step)();
+      } catch (const std::exception& thrown) {
+        note_failure(thrown.what());
+      } catch (...) {
+        note_failure("it is not a std::exception");
+      }
+    }
+    return outcome;
+  }
+
   std::string program{"node"};
   std::vector<std::string> words;
   os::stop_request stop;  ///< declared before `system`, because actors may use it until the system has stopped
   const duration shutdown_timeout;
+  const bool handles_signals;
+  actor_kernel::guarded<std::vector<std::function<void()>>> leaving_steps;
   actor_system system;
   std::shared_ptr<muster::cluster::node> cluster;
 };
@@ -101,6 +140,10 @@ std::uint16_t node::port() const {
 const std::vector<std::string>& node::arguments() const noexcept { return parts_->words; }
 void node::stop() const noexcept { parts_->stop.make(); }
 
+void node::before_leaving(std::function<void()> step) const {
+  parts_->leaving_steps.with([&](auto& steps) { steps.push_back(std::move(step)); });
+}
+
 int node::run() {
   using muster::cluster::member_news;
   const auto has_ended = [](const muster::cluster::member_snapshot& members) {
@@ -114,15 +157,18 @@ int node::run() {
     cluster()->subscribe(*watcher);
     // Become ready only after the signal handlers are installed, because a ready node takes over singletons and
     // entities.
-    parts_->stop.wait([this] {
+    const auto on_ready = [this] {
       cluster()->set_ready();
       std::fflush(stdout);
-    });
+    };
+    parts_->handles_signals ? parts_->stop.wait(on_ready) : parts_->stop.wait_without_signals(on_ready);
   }
+  const auto prepared = parts_->run_leaving_steps();
 
   const auto members = cluster()->members();
   // Pass the system's current stop timeout, so that a shutdown that has already begun keeps its own timeout.
   auto outcome = system().shutdown(system().kernel()->stop_times().total);
+  if (!prepared) outcome = prepared;
   if (has_ended(*members)) {
     outcome = fail(errc::unavailable, "the node has had to leave its cluster: {}", members->why_ended);
   }
@@ -131,7 +177,9 @@ int node::run() {
 }
 
 result<void> node::finish() {
+  auto prepared = parts_->run_leaving_steps();
   if (auto stopped = system().shutdown(parts_->shutdown_timeout); !stopped) return stopped;
+  if (!prepared) return prepared;
   std::vector<std::string> counts;
   for (std::size_t index = 0; index < dead_letter_reasons; ++index) {
     const auto reason = static_cast<dead_letter_reason>(index);

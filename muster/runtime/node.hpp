@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -16,7 +17,8 @@ struct node_options {
   /// limit.
   std::size_t threads{0};
   std::size_t blocking_threads{64};  ///< how many actors with `actor_threads::blocking` run in parallel
-  /// Receives the log events. It must outlive the node; null turns logging off. See `actor_system_options::log`.
+  /// Receives the log events. It must outlive the node; null turns logging off. See `actor_system_options::log`. The
+  /// property `Muster.Log.Level` applies only to the default log.
   event_log* log{&standard_error_log()};
   /// How long `run` and the destructor let the actors finish their work.
   duration shutdown_timeout{actor_system_options{}.shutdown_timeout};
@@ -27,6 +29,8 @@ struct node_options {
   /// The receptionist's options, such as the limits on subscribers. Values from their setters override the node's
   /// properties.
   muster::receptionist::options receptionist{};
+  /// If false, `run` leaves SIGINT and SIGTERM to the program, which calls `stop` itself.
+  bool handles_signals{true};
 };
 
 /// All that a program needs to be a node of a cluster: threads, an actor system, a membership and a receptionist.
@@ -62,9 +66,15 @@ class node : public service_host {
   /// unknown options.
   [[nodiscard]] const std::vector<std::string>& arguments() const noexcept;
 
+  /// Adds a step that `run` or `finish` calls on its own thread before the node leaves, such as draining an HTTP
+  /// server. Meanwhile the node is not ready, but its actors and asks work as usual. The step that was added last runs
+  /// first. The shutdown timeout begins after the steps, so a step must limit its own waits. If a step throws, the
+  /// shutdown continues and then fails. Any thread may call this function.
+  void before_leaving(std::function<void()> step) const;
+
   /// Marks the program as ready (see `holds_readiness`), flushes standard output, and waits for SIGINT, SIGTERM, `stop`
-  /// or a shutdown of the actor system. Then it leaves the cluster and stops all actors. It handles these signals only
-  /// while it waits.
+  /// or a shutdown of the actor system. Then it runs the steps from `before_leaving`, leaves the cluster and stops all
+  /// actors. It handles these signals only while it waits. Before and after that, they end the process at once.
   ///
   /// Returns an exit status, normally 0. If the node was forced to leave and will not rejoin, or if an actor has not
   /// stopped in time, it prints an error to standard error and returns 1. Throws `refused` if another thread of the

@@ -2,9 +2,11 @@
 
 #include <gmock/gmock.h>
 
+#include <csignal>
 #include <set>
 #include <thread>
 
+#include "muster/actor/coroutine.hpp"
 #include "muster/actor/kernel_state.hpp"
 #include "muster/os/clock.hpp"
 #include "muster/runtime/programs.test.hpp"
@@ -151,6 +153,88 @@ TEST(a_node, accepts_both_names_of_the_limit_on_subscriptions) {
        {"cluster.receptionist.max-subscriptions-total", "cluster.receptionist.max-subscribers-total"}) {
     const muster::node node{{.properties = {{name, "7"}}}};
     EXPECT_EQ(node.receptionist().settings().max_subscribers_total, 7U);
+  }
+}
+
+TEST(a_node, runs_its_last_steps_while_it_is_not_ready_but_can_still_ask) {
+  const muster::node server{{}, {.log = nullptr}};
+  server.offer(offered_quotes, [](quote) { return 7; });
+  muster::node node{{.seeds = {server.address()}}, {.log = nullptr}};
+  std::vector<std::string> notes;
+  node.before_leaving(
+      [&] { notes.push_back(std::to_string(node.service(offered_quotes).ask(quote{}, 1min).get().value())); });
+  node.before_leaving([&] { throw std::runtime_error{"cannot drain"}; });
+  node.before_leaving([&] { notes.emplace_back(node.cluster()->why_not_ready()); });
+  ASSERT_TRUE(eventually([&] { return node.cluster()->why_not_ready().empty(); }));
+  node.stop();
+  EXPECT_EQ(node.run(), 1);
+  EXPECT_THAT(notes, ::testing::ElementsAre("its program is shutting down", "7"));
+  EXPECT_TRUE(node.system().has_stopped());
+}
+
+TEST(a_node, can_leave_the_signals_to_its_program) {
+  muster::node node{{.holds_readiness = true}, {.handles_signals = false}};
+  auto status = std::async(std::launch::async, [&] { return node.run(); });
+  EXPECT_TRUE(eventually([&] { return node.cluster()->why_not_ready().empty(); }));
+  EXPECT_EQ(std::signal(SIGTERM, SIG_DFL), SIG_DFL);
+  node.stop();
+  EXPECT_EQ(status.get(), 0);
+}
+
+TEST(a_node, names_the_actor_whose_answer_to_another_node_its_shutdown_gives_up) {
+  struct keeper : actor_of<quote> {
+    awaitable<int> receive(context& self, quote) { return kept.emplace_back(self).get_awaitable(); }
+    std::vector<promise<int>> kept;
+  };
+  tests::event_recorder log;
+  muster::node server{{}, {.log = &log, .shutdown_timeout = 2s}};
+  const muster::node client{{.seeds = {server.address()}}, {.log = nullptr}};
+  server.offer(offered_quotes, server.spawn<keeper>("keeper"));
+  auto answer = client.service(offered_quotes).ask(quote{}, 1h);
+  ASSERT_TRUE(eventually([&] { return !server.system().kernel()->owed_answers.empty(); }));
+  (void)server.finish();
+  EXPECT_TRUE(log.wait_for("answers_given_up", "actors=/user/keeper count=1"));
+  EXPECT_FALSE(answer.get());
+}
+
+TEST(a_node, cancels_blocking_work_and_takes_promises_from_other_threads) {
+  const muster::node node{{}, {.log = nullptr}};
+  std::atomic<int> ended{0};
+  const auto worker = node.spawn<quote>({.coroutines_max = 20}, [&](auto& self, quote) -> awaitable<int> {
+    promise<int> done{self};
+    auto answer = done.get_awaitable();
+    auto wait = self.run_blocking(
+        [](promise<int> own, const std::stop_token& stop) {
+          std::promise<void> stopped;
+          const std::stop_callback on_stop{stop, [&] { stopped.set_value(); }};
+          stopped.get_future().wait();
+          own.set_value(1);
+        },
+        std::move(done), self.get_stop_token());
+    co_await answer;
+    co_return ended += *answer;
+  });
+  for (int i = 0; i < 20; ++i) (void)node.system().ask(worker, quote{}, 2s);
+  EXPECT_TRUE(eventually([&] { return ended == 20; }));
+}
+
+TEST(a_misplaced_setting, is_not_ignored_silently_but_those_of_the_program_are) {
+  const config::property_map misplaced{{"clustr.seeds", "a:1"},          {"clutser.name", "shop"},
+                                       {"IceSLL.CAs", "ca.pem"},         {"muster.cluster.keep-majority", "true"},
+                                       {"akka.cluster.seed-nodes", "a"}, {"muster.seeds", "a:1"},
+                                       {"muster.log.level", "info"}};
+  config::property_map properties{
+      {"database.host", "a"}, {"kafka.cluster.name", "a"},  {"clusters.name", "a"}, {"clutter.level", "1"},
+      {"Muster.Ice", "0"},    {"Muster.Log.Level", "info"}, {"Nice.Level", "1"},    {"listen", "a:1"}};
+  properties.insert(misplaced.begin(), misplaced.end());
+  tests::event_recorder log;
+  { const muster::node node{{.properties = properties}, {.log = &log}}; }
+  EXPECT_TRUE(log.wait_for("property_ignored", "key=clustr.seeds probably_meant=cluster.seeds"));
+  for (const auto& [key, value] : properties) {
+    const auto names_key = [start = "property_ignored key=" + key + " "](const auto& line) {
+      return line.starts_with(start);
+    };
+    EXPECT_EQ(std::ranges::any_of(log.lines(), names_key), misplaced.contains(key)) << key;
   }
 }
 

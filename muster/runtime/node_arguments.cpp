@@ -12,7 +12,8 @@ std::string property_of_option(const std::string& name) {
   if (name == "name") return "cluster.node-name";
   if (name == "listen") return "cluster.listen";
   if (name == "seed") return "cluster.seeds";
-  const bool is_property = name.starts_with("cluster.") || name.starts_with("Ice.") || name.starts_with("IceSSL.");
+  const bool is_property = name.starts_with("cluster.") || name.starts_with("Ice.") || name.starts_with("IceSSL.") ||
+                           name == log_level_property;
   return is_property ? name : "";
 }
 
@@ -79,6 +80,8 @@ Runs one node of a cluster.
   --cluster.http=HOST:PORT
                       Serve /metrics, /ready, /live and /actors on this address (default: disabled).
   --cluster.KEY=VALUE Set any node property, such as --cluster.name=shop. Use --IceSSL.KEY=VALUE for TLS.
+  --Muster.Log.Level=LEVEL
+                      The lowest level to log: error, warning (default), info, debug or trace.
   -h, --help          Show this text.
 )",
                      program);

@@ -9,6 +9,8 @@
 
 namespace muster::cluster {
 
+inline constexpr const char* log_level_property = "Muster.Log.Level";
+
 /// The command line of a program with a `muster::node`.
 struct node_arguments {
   bool asks_for_help{false};

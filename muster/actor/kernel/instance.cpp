@@ -62,7 +62,9 @@ instance::activities& instance::ensure_activities() {
 // --- the object ---
 
 std::size_t instance::clean_up(std::optional<std::uint64_t> retired) noexcept {
-  // Coroutines are destroyed first, because the destructors of their variables may use timers and watches.
+  // Stop the tokens first, because the destructor of a coroutine's variable may wait for the work that has a token.
+  cancellation_.handle_instance_ended(retired);
+  // Coroutines are destroyed next, because the destructors of their variables may use timers and watches.
   std::size_t coroutine_count = 0;
   if (coroutine_set* const open = used_coroutines()) {
     coroutine_count = retired ? open->destroy_retired(*retired) : open->destroy_all();

@@ -7,6 +7,7 @@
 
 #include "muster/actor/actor_ref.hpp"
 #include "muster/actor/cell_list.hpp"
+#include "muster/actor/kernel/cancellation.hpp"
 #include "muster/actor/mailbox.hpp"
 #include "muster/actor/work_context.hpp"
 #include "muster/base/strong.hpp"
@@ -70,6 +71,7 @@ class instance {
   void deliver_terminated(const endpoint_ptr& stopped);
 
   [[nodiscard]] cell_list& children() noexcept { return children_; }
+  [[nodiscard]] actor_kernel::cancellation& cancellation() noexcept { return cancellation_; }
 
   [[nodiscard]] coroutine_set& coroutines() {
     return used_coroutines() != nullptr ? *used_coroutines() : make_coroutines();
@@ -91,6 +93,7 @@ class instance {
   std::unique_ptr<activities> activities_;  // null until the first watch, timer or coroutine; many actors have none
   std::atomic<coroutine_set*> coroutines_{nullptr};  // owned by `activities_`
   cell_list children_;
+  actor_kernel::cancellation cancellation_;
   const std::uint32_t coroutines_max_;
 };
 

@@ -1,6 +1,7 @@
 #include "muster/actor/kernel/intake.hpp"
 
 #include "muster/actor/cell.hpp"
+#include "muster/actor/coroutine_set.hpp"
 #include "muster/actor/kernel_state.hpp"
 #include "muster/actor/rejection.hpp"
 
@@ -80,6 +81,11 @@ void intake::reject_leftover(envelope& item) noexcept {
   record_refusal(owner_, request_outcome::stopped);
   reject(*owner_.shared_kernel(), owner_, item, dead_letter_reason::stopped);
   item.handle_discarded(owner_);
+}
+
+bool intake::takes_messages() const noexcept {
+  const coroutine_set* const coroutines = owner_.instance().used_coroutines();
+  return coroutines == nullptr || !coroutines->holds_back();
 }
 
 void intake::handle_blocking_call() {

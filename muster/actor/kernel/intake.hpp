@@ -64,12 +64,17 @@ class intake {
   /// Returns true if the request's handler may start. A request that has expired, or probably would, becomes a dead
   /// letter instead, and its ask fails.
   [[nodiscard]] bool admit_call(const request_time& time, const message_type& type, const any_ref& reply_to);
+  /// Call this after each envelope that the actor has handled.
+  void handle_progress() noexcept {
+    if (admission_.is_busy() && takes_messages()) admission_.handle_free();
+  }
   void handle_blocking_call();
   /// Records the outcome of the current request. Returns how long it and the handler's own asks waited in mailboxes.
   duration handle_answered(request_outcome outcome);
   [[nodiscard]] ask_origin origin_of_asks();
 
  private:
+  [[nodiscard]] bool takes_messages() const noexcept;
   [[nodiscard]] bool try_begin_observed(envelope& item);
   /// Claims a request for its handler. Returns false if the asker has already timed out and withdrawn the request.
   [[nodiscard, gnu::noinline]] bool try_take(const request_ptr& request);

@@ -65,6 +65,7 @@ bool life_driver::has_lost_lease() const { return lease_ && lease_->has_expired(
 void life_driver::order_stop(stop_order order) {
   // For an immediate stop, set the flag and also queue a signal, because the flag alone would not wake an idle actor.
   if (order == stop_order::now) must_stop_now_.store(true, std::memory_order_relaxed);
+  owner_.instance().cancellation().handle_order(order);
   const lane taken = order == stop_order::without_waiting ? lane::overtakes : lane::in_order;
   owner_.signal(make_signal(taken, [order](cell& actor) { actor.life().handle_order(order); }));
 }
@@ -75,6 +76,7 @@ void life_driver::stop_when_stalled(const stop_schedule& times) {
 
 void life_driver::give_up() {
   must_stop_now_.store(true, std::memory_order_relaxed);
+  owner_.instance().cancellation().handle_order(stop_order::now);
   auto [waiting, was_idle] = owner_.mailbox_.close();
   while (waiting != nullptr) {
     const std::unique_ptr<envelope> item{std::exchange(waiting, waiting->next)};
@@ -251,7 +253,7 @@ void life_driver::prepare_next_instance(life_event event) noexcept {
   apply(event);
   if (cycle_.stage != life_stage::backing_off) return;
   kernel_state& kernel = *owner_.shared_kernel();
-  backoff_timer_ = {deadline_after(owner_.now(), supervisor_.rules().backoff), kernel.next_unique_number()};
+  backoff_timer_ = {deadline_after(owner_.now(), supervisor_.next_backoff(owner_.now())), kernel.next_unique_number()};
   kernel.timers().add(backoff_timer_, &owner_);
 }
 
