@@ -22,6 +22,8 @@ foreach(source IN LISTS sources)
   target_include_directories(example-${name} PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/..)
 endforeach()
 
+add_subdirectory(gateway)
+
 find_package(SQLite3 REQUIRED)
 target_link_libraries(example-carts PRIVATE $<IF:$<TARGET_EXISTS:SQLite3::SQLite3>,SQLite3::SQLite3,SQLite::SQLite3>)
 if(TARGET muster::arbiter) # muster::client exists with it

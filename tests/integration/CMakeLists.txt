@@ -90,6 +90,8 @@ if(TARGET muster)
       set(needs installable) # what ./dev run builds
     elseif(subject MATCHES "^(arbiter_overload|examples|named_ports|observing|client|service_seeds|service_sources|console|peers_.*)$")
       list(APPEND needs muster_examples)
+    elseif(subject STREQUAL "gateway")
+      set(needs example-gateway example-gateway-worker example-gateway-test)
     elseif(subject STREQUAL "arm")
       set(needs sample-receptionist-1 sample-guests-1)
     elseif(subject STREQUAL "debian_13")

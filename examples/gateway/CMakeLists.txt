@@ -1,0 +1,26 @@
+# Builds alone against an installed Muster, or inside Muster's tree.
+cmake_minimum_required(VERSION 3.25)
+if(NOT TARGET muster::actors)
+  project(gateway LANGUAGES CXX)
+  find_package(muster REQUIRED)
+  enable_testing()
+endif()
+
+add_executable(example-gateway gateway_main.cpp http_server.cpp)
+add_executable(example-gateway-worker worker_main.cpp)
+set(programs example-gateway example-gateway-worker)
+
+find_package(GTest QUIET)
+if(GTest_FOUND)
+  add_executable(example-gateway-test service.test.cpp)
+  target_link_libraries(example-gateway-test PRIVATE muster::testing GTest::gtest_main)
+  list(APPEND programs example-gateway-test)
+  if(PROJECT_NAME STREQUAL "gateway")
+    add_test(NAME service COMMAND example-gateway-test)
+  endif()
+endif()
+
+foreach(program IN LISTS programs)
+  target_link_libraries(${program} PRIVATE muster::actors $<TARGET_NAME_IF_EXISTS:muster_warnings>)
+  target_include_directories(${program} PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/../..)
+endforeach()
