@@ -91,11 +91,17 @@ error peer_watch::silence() const {
           fmt::format("{} has not responded for {} s", peer_, silent_time() / std::chrono::seconds{1})};
 }
 
-error with_advice_on_outcome(error cause) {
-  if (cause.code != errc::outcome_unknown) return cause;
+error with_advice_on_outcome(std::string_view resource, error cause) {
+  if (cause.code != errc::outcome_unknown || resource == "backups") return cause;  // a backup changes nothing
+  // The event log has only the database's changes for certain. Nodes and agents may carry out the others later.
+  const std::string_view list = resource == "instances" ? "services" : resource;
+  const bool has_list = list == "servers" || list == "services" || list == "nodes";
   cause.message +=
-      "; the outcome is unknown: when `muster status` shows a master again, `muster events` shows whether the change "
-      "was made";
+      has_list ? fmt::format(
+                     "; the outcome is unknown: when `muster status` shows no problem any more, check `muster {} list`",
+                     list)
+               : "; the outcome is unknown: when `muster status` shows a master again, `muster events` shows whether "
+                 "the change was made";
   return cause;
 }
 

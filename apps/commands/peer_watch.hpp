@@ -7,6 +7,7 @@
 #include <mutex>
 #include <stop_token>
 #include <string>
+#include <string_view>
 #include <type_traits>
 
 #include "muster/base/instant.hpp"
@@ -66,6 +67,7 @@ class peer_watch {
     interruption.request_stop();
     return fail(silence());
   }
+  [[nodiscard]] bool has_given_up() const noexcept { return has_given_up_; }
 
  private:
   [[nodiscard]] bool watch(request_kind kind, const probe& ask, const std::function<bool(duration)>& is_answered);
@@ -81,7 +83,8 @@ class peer_watch {
   std::future<void> probe_;
 };
 
-/// If the outcome of a change is unknown, adds how to find it out.
-[[nodiscard]] error with_advice_on_outcome(error cause);
+/// If the outcome of a change is unknown, adds how to find it out. `resource` is the first segment of the change's
+/// route below `/api/v1/`.
+[[nodiscard]] error with_advice_on_outcome(std::string_view resource, error cause);
 
 }  // namespace muster::apps

@@ -30,16 +30,19 @@ class registry_login {
   /// watched, so use only those that have a short timeout.
   [[nodiscard]] result<const ice::admin_client*> client();
 
-  /// Passes the session to `call`, and waits for its result while the replica works; see `peer_watch`. Until the first
-  /// change, a read that gets no answer is repeated once after a new login, which may choose another replica. It is
-  /// thread-safe.
+  /// Passes the session to `call`, and waits for its result while the replica works; see `peer_watch`. A read that gets
+  /// no answer is repeated once after a new login, which may choose another replica. After the first change, that
+  /// happens only if the connection has broken. It is thread-safe.
   template <typename Call>
   [[nodiscard]] std::invoke_result_t<Call, const ice::admin_client&> ask(peer_watch::request_kind kind,
                                                                          const Call& call) {
-    if (kind == peer_watch::request_kind::change) has_sent_change_ = true;
-    if (const auto current = has_sent_change_ ? nullptr : open().value_or(nullptr)) {
-      auto answer = current->await(peer_watch::request_kind::hasty_read, call);
-      if (answer || !is_lost(answer.error())) return answer;
+    using enum peer_watch::request_kind;
+    if (kind == change) {
+      has_sent_change_ = true;
+    } else if (const auto current = open().value_or(nullptr)) {
+      const bool is_patient = has_sent_change_;
+      auto answer = current->await(is_patient ? read : hasty_read, call);
+      if (answer || !is_lost(answer.error()) || (is_patient && current->watch.has_given_up())) return answer;
       close(current);
     }
     return open().and_then([&](const auto& current) { return current->await(kind, call); });

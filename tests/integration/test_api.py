@@ -49,6 +49,7 @@ class ApiTest(OperatorTest):
         api.post("/instances/web/maintenance?reason=why")
         for target in ("/caller", "/counters", "/services?tag=a", "/services/web", "/services/group", "/prometheus"):
             self.assertTrue(api.get(target), target)
+        self.assertEqual(api.get("/ping"), {})
         api.call("DELETE", "/instances/web")
         api.post("/tokens/web?right=register")
         self.assertEqual(api.get("/tokens"), [{"name": "web", "right": "register"}])

@@ -134,6 +134,15 @@ class HangingMasterTest(unittest.TestCase):
                 wait_until(lambda way=way: re.search(f"add_token.* subject={way}", self.master.muster("events")),
                            "the event log has the change")
 
+    def test_commands_for_a_node_that_has_just_frozen_report_no_false_success(self):
+        self.deploy("other")
+        self.addCleanup(self.agent.resume)
+        self.agent.suspend()
+        with Program(*self.command("servers stop other-1", "http-master")) as stop:
+            self.assertIn("may keep running there", run(*self.command("app remove web", "http-slave")).stderr)
+            self.assertEqual(stop.wait_end(), 1)
+            self.assertNotIn("muster events", stop.errors[-1])
+
     def test_a_rejected_password_names_its_option(self):
         for way in ("ice-both", "http-agent"):
             result = run(MUSTER, "token", "list", *self.ways[way][:2], "-p", "4061")

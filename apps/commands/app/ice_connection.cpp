@@ -35,7 +35,8 @@ class ice_connection final : public grid_connection {
       return send_by_route(change, line, rollout_id);
     }
     const auto send = [&](const auto& session) { return send_to(session, change, line, rollout_id); };
-    return login_.ask(peer_watch::request_kind::change, send).map_error(with_advice_on_outcome);
+    return login_.ask(peer_watch::request_kind::change, send)
+        .map_error(std::bind_front(with_advice_on_outcome, "applications"));
   }
 
  private:

@@ -73,7 +73,7 @@ result<json::value> call_route(const route_caller& call, const std::string& meth
   }
   const auto answer = call({method, target, std::move(content)});
   const auto fail_with = [&](const error& cause) {
-    return fail(method == "GET" ? cause : with_advice_on_outcome(cause));
+    return fail(method == "GET" ? cause : with_advice_on_outcome(*path.begin(), cause));
   };
   if (!answer) return fail_with(answer.error());
   json::error_code damage;

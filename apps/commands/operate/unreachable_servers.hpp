@@ -18,14 +18,17 @@ class unreachable_servers {
   /// Reads a list below `/api/v1/`, such as "nodes".
   using list_reader = std::function<result<json::value>(std::string_view name)>;
 
-  /// Records the servers of all unreachable nodes. Records none if the lists cannot be read, as with IceGrid.
+  /// Records the servers of all nodes. Records none if the lists cannot be read, as with IceGrid.
   explicit unreachable_servers(list_reader read);
 
-  /// Returns a warning for each of these nodes from which servers have since been removed or moved away.
+  /// Returns a warning for each unreachable node from which servers have since been removed or moved away.
   [[nodiscard]] std::vector<std::string> removal_warnings() const;
 
  private:
+  [[nodiscard]] std::set<std::string> read_unreachable_nodes() const;
+
   list_reader read_;
+  std::set<std::string> unreachable_before_;
   std::map<std::string, std::set<std::string>> ids_by_node_;
 };
 

@@ -67,7 +67,11 @@ bool registry_search::ask_locator(const peer_request& request) {
   const auto reached = options_.is_collocated ? request.proxy : connect_or_throw(request);
   const auto locator =
       Ice::uncheckedCast<IceGrid::LocatorPrx>(reached)->ice_invocationTimeout(static_cast<int>(timeout().count()));
-  own_ = locator->getLocalRegistry();
+  try {
+    own_ = locator->getLocalRegistry();
+  } catch (const Ice::OperationNotExistException&) {
+    own_ = nullptr;  // a plain Ice locator, which can still name the replicas
+  }
   locator_ = locator;
   return asked_.insert(replica_key_of(own_)).second;
 }
