@@ -136,7 +136,7 @@ exemption != "" && exemption_line < FNR - 1 { exemption = "" }
     } else if (part[1] == "apps" || part[1] == "sim" || part[1] == "bench" || part[1] == "fuzz" || part[1] == "tests" || part[1] == "examples") {
         if (part[1] != folder && !(folder in program_folders) && !(is_test && part[1] == "tests"))
             report(FNR, "the folder " folder " may not include " part[1] "/: the library must not depend on its programs and tests.")
-    } else {
+    } else if (FILENAME !~ /^examples\/gateway\//) { # users copy that directory, so it has relative includes
         report(FNR, "include a header of this project by its path from the root of the repository, such as \"muster/base/result.hpp\".")
     }
 }

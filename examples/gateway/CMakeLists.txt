@@ -22,5 +22,4 @@ endif()
 
 foreach(program IN LISTS programs)
   target_link_libraries(${program} PRIVATE muster::actors $<TARGET_NAME_IF_EXISTS:muster_warnings>)
-  target_include_directories(${program} PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/../..)
 endforeach()

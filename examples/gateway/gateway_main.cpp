@@ -2,8 +2,8 @@
 #include <charconv>
 #include <iostream>
 
-#include "examples/gateway/http_server.hpp"
-#include "examples/gateway/splitter.hpp"
+#include "http_server.hpp"
+#include "splitter.hpp"
 
 namespace {
 

@@ -1,4 +1,4 @@
-#include "examples/gateway/http_server.hpp"
+#include "http_server.hpp"
 
 #include <memory>
 #include <utility>

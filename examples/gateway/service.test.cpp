@@ -1,9 +1,9 @@
 // Runs the splitter and the workers in a simulated cluster, in virtual time and without sockets.
 #include <gtest/gtest.h>
 
-#include "examples/gateway/splitter.hpp"
-#include "examples/gateway/worker.hpp"
 #include "muster/testing/simulated_cluster.hpp"
+#include "splitter.hpp"
+#include "worker.hpp"
 
 namespace primes {
 namespace {

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "examples/gateway/messages.hpp"
+#include "messages.hpp"
 
 namespace primes {
 

@@ -1,7 +1,7 @@
 // A worker of the pool; see README.md.
 #include <iostream>
 
-#include "examples/gateway/worker.hpp"
+#include "worker.hpp"
 
 int main(int argc, char** argv) try {
   muster::node node{argc, argv, {.holds_readiness = true}};

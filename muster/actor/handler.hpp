@@ -80,8 +80,11 @@ struct answer_sender {
   actor_ref<Sent> reply_to;
 
   void send(result<Reply> outcome) const {
-    [[maybe_unused]] const duration queued_time =
-        handler_cell->intake().handle_answered(outcome ? request_outcome::handled : request_outcome::error);
+    const auto counted = outcome ? request_outcome::handled : request_outcome::error;
+    deliver(std::move(outcome), handler_cell->intake().handle_answered(counted));
+  }
+  /// Unlike `send`, this records nothing in the actor, so any thread may call it.
+  void deliver(result<Reply> outcome, [[maybe_unused]] duration queued_time) const {
     if (!outcome) return answer_with_error(*handler_cell, reply_to, outcome.error());
     if constexpr (!is_call_reply<Sent> && std::is_void_v<Reply>) {
       reply_to.tell(Sent{});
@@ -98,19 +101,29 @@ struct answer_sender {
   template <typename T>
   void send_when_done(const awaitable<T>& work) const {
     auto* const state = work.state().get();
+    if (state->is_promise) {
+      const duration queued_time = handler_cell->intake().handle_answered(request_outcome::handled);
+      return state->when_fulfilled(
+          [*this, state, queued_time] { deliver(to_reply(*std::move(state->outcome)), queued_time); });
+    }
     work_state::when_done(work.state(), [*this, state, owed = owed_answer{reply_to}]() mutable {
       owed.settle();
       if (state->exception) {
         answer_with_exception(*handler_cell, reply_to, state->exception);
         return handler_cell->instance().coroutines().handle_exception(state->exception);
       }
-      auto outcome = state->take_outcome();
-      if constexpr (std::is_void_v<T>) {
-        send(outcome);
-      } else {
-        outcome ? send(*std::move(outcome)) : send(fail(outcome.error()));
-      }
+      send(to_reply(state->take_outcome()));
     });
+  }
+
+  template <typename T>
+  [[nodiscard]] static result<Reply> to_reply(result<T> outcome) {
+    if constexpr (std::is_void_v<T>) {
+      return outcome;
+    } else {
+      if (!outcome) return fail(std::move(outcome).error());
+      return *std::move(outcome);
+    }
   }
 };
 

@@ -167,7 +167,7 @@ std::vector<boost::intrusive_ptr<cell>> kernel_state::active_user_actors(placed_
     if (!actor.path().starts_with("/user/") || (placed == placed_actors::left_out && actor.life().is_leased())) {
       return false;
     }
-    return actor.is_busy() || actor.instance().used_coroutines() != nullptr;
+    return actor.is_busy() || actor.instance().used_coroutines() != nullptr || actor.life().has_postponed_messages();
   });
 }
 

@@ -113,7 +113,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   void for_each_actor(const std::function<void(cell&)>& visit) const;
 
   // The following members are used by `settle`.
-  /// The actors below /user that are busy or may have coroutines, in the order of their incarnations.
+  /// The actors below /user that have messages or may have coroutines, in the order of their incarnations.
   [[nodiscard]] std::vector<boost::intrusive_ptr<cell>> active_user_actors(placed_actors placed) const;
   /// True while a graceful stop (`settle`) waits for accepted work to finish. Other nodes' new requests to paths below
   /// /user are then rejected, so that they go to another instance of the service.

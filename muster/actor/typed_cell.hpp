@@ -289,13 +289,28 @@ consteval bool answers_calls() {
   }
 }
 
+template <typename T>
+struct converts_only_to {
+  operator const T&() const;  // NOLINT(google-explicit-constructor): it probes the types of a constructor's parameters
+};
+template <typename Arg, typename Replacement>
+using replacing_text = std::conditional_t<std::is_same_v<Arg, const char*>, Replacement, Arg>;
+
+/// True if A's constructor takes a `std::string` wherever an argument is a string literal. The factory then stores a
+/// string, because the constructor may keep a reference to it.
+template <typename A, typename... Args>
+concept takes_literals_as_strings = (std::is_same_v<Args, const char*> || ...) &&
+                                    made_from<A, replacing_text<Args, converts_only_to<std::string>>...> &&
+                                    !made_from<A, replacing_text<Args, converts_only_to<const char*>>...>;
+
 template <typename A, typename... Args>
 result<actor_ref<typename A::message_type>> spawn_class_at(const spawn_location& location, const spawn_options& options,
                                                            std::string_view actor_type, Args&&... args) {
   using message = typename A::message_type;
+  using text = std::conditional_t<takes_literals_as_strings<A, std::decay_t<Args>...>, std::string, const char*>;
+  using factory = typed_instance_factory<A, replacing_text<std::decay_t<Args>, text>...>;
   return spawn_at<message>(location, options, actor_type,
-                           make_as<instance_factory<message>, typed_instance_factory<A, std::decay_t<Args>...>>(
-                               std::in_place, std::forward<Args>(args)...));
+                           make_as<instance_factory<message>, factory>(std::in_place, std::forward<Args>(args)...));
 }
 
 template <typename Derived>

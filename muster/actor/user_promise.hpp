@@ -20,10 +20,10 @@ namespace muster {
 ///     co_await answer;
 ///
 /// A handler may also keep the promise, and return its awaitable without awaiting it. The actor then goes on with its
-/// next message, and the request is answered when the promise is fulfilled.
+/// next message, and the request is answered when the promise is fulfilled, even if the actor has stopped by then.
 ///
 /// A promise that is destroyed unfulfilled fails its awaitable with `unavailable`. It may outlive its actor and the
-/// actor system; its outcome is then dropped.
+/// actor system.
 template <typename T>
 class promise {
  public:
@@ -64,10 +64,8 @@ class promise {
  private:
   bool fulfil(result<T> outcome) {
     if (!state_ || is_fulfilled_.exchange(true)) return false;
-    // Hold the actor, because its turn may destroy this promise as soon as the signal is queued.
-    const boost::intrusive_ptr<actor_kernel::cell> owner{&state_->owner()};
     state_->outcome.emplace(std::move(outcome));
-    owner->signal(actor_kernel::done_signal(state_));
+    actor_kernel::work_state::handle_fulfilled(state_);
     return true;
   }
 

@@ -94,6 +94,19 @@ TEST_F(a_promise, that_a_handler_returns_is_fulfilled_by_a_later_message) {
   EXPECT_EQ(outcome_of(second), 3);
 }
 
+TEST_F(a_promise, that_a_handler_returns_does_not_lose_its_answer_when_the_actor_stops) {
+  std::optional<promise<int>> kept;
+  const auto actor = env_->system.spawn<poll>("", [&](auto& self, poll) {
+    self.stop();
+    return kept.emplace(self).get_awaitable();
+  });
+  auto answer = env_->system.ask(actor, poll{});
+  env_->run();
+  EXPECT_TRUE(actor.is_stopped());
+  kept->set_value(3);
+  EXPECT_EQ(outcome_of(answer), 3);
+}
+
 TEST_F(a_promise, delays_a_shutdown_for_half_of_its_timeout_and_is_then_named_in_the_log) {
   auto answer = env_->system.ask(env_->system.spawn<board>("board"), poll{}, 1h);
   const instant start = env_->system.now();

@@ -59,12 +59,29 @@ void work_state::handle_done() {
   if (then_) std::exchange(then_, {})();
 }
 
-void work_state::when_done(std::shared_ptr<work_state> work, task then) {
-  if (std::exchange(work->has_successor_, true) || work->is_taken) {
+void work_state::claim_outcome() {
+  if (std::exchange(has_successor_, true) || is_taken) {
     throw std::logic_error{"one awaitable cannot answer two requests; return a separate awaitable for each request"};
   }
+}
+
+void work_state::when_fulfilled(task then) {
+  claim_outcome();
+  is_taken = true;
+  then_ = std::move(then);
+  if (is_second_call_.exchange(true)) std::exchange(then_, {})();
+}
+
+void work_state::handle_fulfilled(std::shared_ptr<work_state> work) {
+  const boost::intrusive_ptr<cell> owner = work->owner_;
+  if (work->is_second_call_.exchange(true)) std::exchange(work->then_, {})();
+  owner->signal(done_signal(std::move(work)));
+}
+
+void work_state::when_done(std::shared_ptr<work_state> work, task then) {
+  work->claim_outcome();
   if (work->is_done_) return then();
-  if (work->is_coroutine || work->is_promise) {
+  if (work->is_coroutine) {
     work->then_ = std::move(then);
   } else {
     await_and_call(std::move(work), std::move(then));

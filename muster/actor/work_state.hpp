@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <exception>
 #include <memory>
@@ -41,9 +42,13 @@ class work_state {
     return is_coroutine || (!is_done_ && (sleeps_until > times.drained_by || asked_at <= now - times.stall_time));
   }
   /// Calls `then` when the work is done, or immediately if it already is. Until then the work counts as one of the
-  /// owner's coroutines, unless it is a promise, which a later message may have to fulfil. After a stop or restart,
-  /// `then` is not called. Throws `std::logic_error` at a second call.
+  /// owner's coroutines, and a stop or restart destroys `then`. Throws `std::logic_error` at a second call.
   static void when_done(std::shared_ptr<work_state> work, task then);
+  /// Like `when_done`, for a promise. `then` takes the outcome, on the thread that fulfils the promise. So it does not
+  /// delay the owner's messages, and runs even if the owner has stopped.
+  void when_fulfilled(task then);
+  /// Call it once a promise has written its outcome, on any thread.
+  static void handle_fulfilled(std::shared_ptr<work_state> work);
   /// Marks the work as done, and wakes the coroutines that await it, unless a stop or restart has destroyed them.
   void handle_done();
   void handle_awaited() noexcept { was_awaited_ = true; }
@@ -59,10 +64,13 @@ class work_state {
   bool is_taken{false};
 
  private:
+  void claim_outcome();
+
   const boost::intrusive_ptr<cell> owner_;
   const std::uint64_t generation_;
   std::vector<coroutine_set::position, short_lived_allocator<coroutine_set::position>> waiters_;
   task then_;
+  std::atomic<bool> is_second_call_{false};  // of `when_fulfilled` and `handle_fulfilled`, the second calls `then_`
   bool has_successor_{false};
   bool is_done_{false};
   bool was_awaited_{false};

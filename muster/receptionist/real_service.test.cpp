@@ -60,6 +60,16 @@ TEST_F(a_real_service, has_no_dangling_reference_to_a_constructor_argument) {
   EXPECT_EQ(number.use_count(), 1);
 }
 
+TEST_F(a_real_service, has_no_dangling_reference_to_a_string_that_was_a_literal) {
+  struct named : actor_of<job> {
+    explicit named(const std::string& given) : name{given} {}
+    int receive(job) { return name == "a name that is too long for the buffer inside a string" ? 1 : 0; }
+    const std::string& name;
+  };
+  const auto actor = host_.spawn<named>("", "a name that is too long for the buffer inside a string");
+  EXPECT_EQ(wait_for(env_.system.ask(actor, job{})), 1);
+}
+
 TEST_F(a_real_service, cannot_change_an_actor_from_outside_its_turn) {
   actor_context<int>* kept = nullptr;
   const auto actor = host_.spawn<int>("", [&](auto& self, int) { kept = &self; });
@@ -166,6 +176,30 @@ TEST_F(a_real_service, runs_the_callback_of_a_routed_ask_in_the_turn_of_the_aske
   env_.advance(1s);
   std::ranges::sort(answers);
   EXPECT_EQ(answers, (std::vector{0, 1, 2}));
+}
+
+TEST_F(a_real_service, does_not_lose_a_share_of_its_requests_to_a_worker_in_backoff) {
+  host_.offer(workers, {.on_failure = {.on_failure = supervision::action::restart, .backoff = 1h}},
+              [](job) -> int { throw std::runtime_error{"no database"}; });
+  offer_workers();
+  const auto count_failures = [&] {
+    int failures = 0;
+    for (int i = 0; i < 20; ++i) failures += wait_for(host_.service(workers).ask(job{}, 1s)) ? 0 : 1;
+    return failures;
+  };
+  EXPECT_LE(count_failures(), 4);
+  EXPECT_EQ(count_failures(), 0);
+}
+
+TEST_F(a_real_service, does_not_drop_the_messages_of_an_actor_in_backoff_at_its_shutdown) {
+  int handled = 0;
+  const auto actor =
+      host_.spawn<bool>({.on_failure = {.on_failure = supervision::action::restart, .backoff = 300ms}},
+                        [&](bool fails) { fails ? throw std::runtime_error{"no database"} : void(++handled); });
+  for (const bool fails : {true, false, false}) actor.tell(fails);
+  env_.run();
+  EXPECT_TRUE(env_.system.shutdown(2s));
+  EXPECT_EQ(handled, 2);
 }
 
 TEST_F(a_real_service, doubles_its_backoff_up_to_the_limit_and_resets_it_after_a_good_run) {

@@ -2,6 +2,7 @@
 
 #include <cstdio>
 #include <cstdlib>
+#include <optional>
 #include <utility>
 
 #include <fmt/ranges.h>
@@ -90,8 +91,14 @@ struct node::parts {
     const auto note_failure = [&](std::string_view cause) {
       if (outcome) outcome = fail(errc::unavailable, "a step of the shutdown threw an exception: {}", printable(cause));
     };
-    const auto steps = leaving_steps.with([](auto& added) { return std::exchange(added, {}); });
-    for (auto step = steps.rbegin(); step != steps.rend(); ++step) {
+    // Take one step at a time, because a step may add another.
+    const auto take_newest = [](auto& steps) -> std::optional<std::function<void()>> {
+      if (steps.empty()) return std::nullopt;
+      auto newest = std::move(steps.back());
+      steps.pop_back();
+      return newest;
+    };
+    while (const auto step = leaving_steps.with(take_newest)) {
       try {
         (*step)();
       } catch (const std::exception& thrown) {

@@ -164,7 +164,7 @@ TEST(a_node, runs_its_last_steps_while_it_is_not_ready_but_can_still_ask) {
   node.before_leaving(
       [&] { notes.push_back(std::to_string(node.service(offered_quotes).ask(quote{}, 1min).get().value())); });
   node.before_leaving([&] { throw std::runtime_error{"cannot drain"}; });
-  node.before_leaving([&] { notes.emplace_back(node.cluster()->why_not_ready()); });
+  node.before_leaving([&] { node.before_leaving([&] { notes.emplace_back(node.cluster()->why_not_ready()); }); });
   ASSERT_TRUE(eventually([&] { return node.cluster()->why_not_ready().empty(); }));
   node.stop();
   EXPECT_EQ(node.run(), 1);

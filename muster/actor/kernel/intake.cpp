@@ -85,7 +85,7 @@ void intake::reject_leftover(envelope& item) noexcept {
 
 bool intake::takes_messages() const noexcept {
   const coroutine_set* const coroutines = owner_.instance().used_coroutines();
-  return coroutines == nullptr || !coroutines->holds_back();
+  return owner_.life().cycle().takes_messages() && (coroutines == nullptr || !coroutines->holds_back());
 }
 
 void intake::handle_blocking_call() {

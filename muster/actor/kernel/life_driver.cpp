@@ -202,6 +202,7 @@ bool life_driver::try_set_aside(std::unique_ptr<envelope>& item) noexcept {
   } else if (item->type() == nullptr && (is_stopping || !item->waits_with_messages())) {
     return false;
   }
+  if (cycle_.stage == life_stage::backing_off && item->type() != nullptr) has_postponed_messages_ = true;
   owner_.inbox_.hold(std::move(item));
   if (verdict == tenure::verdict::release) owner_.inbox_.release(owner_.instance().used_coroutines());
   if (is_stopping ? !may_renew() : cycle_.order != stop_order::none) discard_held();
@@ -244,7 +245,9 @@ void life_driver::start() noexcept {
     owner_.make_instance();
     current.used_coroutines() != nullptr ? current.coroutines().finish_first() : apply(life_event::coroutines_end);
   });
-  if (cycle_.is_alive()) owner_.inbox_.release(current.used_coroutines());
+  if (!cycle_.is_alive()) return;
+  has_postponed_messages_.store(false, std::memory_order_relaxed);
+  owner_.inbox_.release(current.used_coroutines());
 }
 
 void life_driver::prepare_next_instance(life_event event) noexcept {

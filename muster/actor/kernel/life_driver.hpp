@@ -37,6 +37,8 @@ class life_driver {
   /// Closes the mailbox because the actor system's shutdown has timed out. The actor stops as soon as it can run.
   void give_up();
   [[nodiscard]] bool must_stop_now() const noexcept { return must_stop_now_.load(std::memory_order_relaxed); }
+  /// True if messages wait for the instance that starts after a backoff. The mailbox itself is then idle.
+  [[nodiscard]] bool has_postponed_messages() const noexcept { return has_postponed_messages_; }
   /// True if the actor may run only while its lease is valid, as do singletons, entities and their children.
   [[nodiscard]] bool is_leased() const noexcept { return lease_ != nullptr; }
   [[nodiscard]] cell* parent() const noexcept { return parent_.get(); }
@@ -112,6 +114,7 @@ class life_driver {
   // Set for `stop_order::now`. The actor checks this flag between messages, so it stops without handling its queued
   // messages.
   std::atomic<bool> must_stop_now_{false};
+  std::atomic<bool> has_postponed_messages_{false};
   supervisor supervisor_;
   timer_key backoff_timer_{};
 };
