@@ -953,6 +953,12 @@ components:
         system: {type: string}
         processors: {type: integer}
         data_directory: {type: string}
+        registered:
+          type: array
+          description: The instances that are registered at this node's agent.
+          items:
+            type: object
+            properties: {service: {type: string}, id: {type: string}, port: {type: integer}, health: {type: string}}
         zone: {type: [string, "null"]}
         problems: {type: array, items: {$ref: "#/components/schemas/Problem"}}
     Server:
@@ -982,6 +988,8 @@ components:
         environment: {type: array, items: {type: string}}
         properties: {type: object, additionalProperties: {type: string}}
         logs: {type: array, items: {type: string}}
+        service: {type: string, description: The service that the server provides. Absent if it provides none.}
+        port: {type: integer, description: The port of that service. Absent until the server has one.}
         adapters: {type: array, items: {$ref: "#/components/schemas/Adapter"}}
         problems: {type: array, items: {$ref: "#/components/schemas/Problem"}}
     Failure:

@@ -1,11 +1,13 @@
 """The console in Chromium, against a real grid."""
 
 import os
+import re
 import signal
 import unittest
 from urllib.parse import quote
 
 from selenium.webdriver import ActionChains
+from support.agents import AgentGrid
 from support.api import Api
 from support.arbiters import Etcd
 from support.browser import Browser
@@ -227,6 +229,50 @@ class ConsoleTest(ServiceTest):
         self.open("servers", "plain")
         self.page.wait_text("/bin/sh", "[aria-label=Process]")
         self.assertEqual(self.page.all("[aria-label=Adapters]"), [])
+
+    def test_a_programs_page_shows_both_streams_its_port_and_its_service(self):
+        self.start_as_admin()
+        self.deploy(plain_server("a", "echo to out; echo to err >&2; exec sleep 600",
+                                 {"Muster.Ice": "0", "Muster.Service.Name": "web", "Muster.Service.Port": "8123"}))
+        self.open("servers", "a")
+        wait_equal(lambda: sorted(self.page.one(".log").text.splitlines()), ["to err", "to out"])
+        self.page.wait_text("8123", "[aria-label=Process]")
+        self.assertEqual(self.page.title, "a · Muster")
+        self.page.click("web", "[aria-label=Process]")
+        self.page.wait_text("web", "h1")
+
+    def test_names_and_failures_are_not_cut_off_on_a_phone_or_a_desktop(self):
+        self.start_replicas()
+        self.start_node()
+        self.deploy(plain_server("checkout-frontend-1", "exit 3", {}, exe="/a/program/that/is/not/installed"))
+        self.open("servers")
+        self.page.wait_text("/a/program/that/is/not/installed", "tbody")
+        for width in (400, 1400):
+            self.page.resize(width, 800)
+            self.assertFalse(self.page.execute_script(IS_CUT.replace(" .sideways,", "")), width)
+            self.assertGreater(self.page.one("tbody td").size["width"], 130, width)
+
+    def test_an_applications_page_shows_its_running_restart_and_its_failed_update(self):
+        self.start_replicas()
+        self.start_node()
+        self.deploy(server("a"))
+        self.admin.startServer("a")
+        self.open("applications", "app")
+        self.in_background("servers", "restart", "a", "--delay", "3s", "--allow-down")
+        self.page.wait_text("Rolling restart of app")
+        wait_until(lambda: not self.page.all("progress"), "the restart has ended")
+        file = self.grid.scratch / "app.xml"
+        file.write_text(re.sub('exe="[^"]*"', 'exe="/bin/false"', XML))
+        self.muster("app", "sync", str(file), "--rolling", "--delay", "0s", status=1)
+        self.page.wait_text("'a'", "[aria-label='The last update has failed']")
+
+    def test_a_nodes_page_lists_the_services_that_are_registered_there(self):
+        with AgentGrid() as grid:
+            agent = grid.add_server("a").start()
+            agent.consul.register("web-1", Port=8123)
+            self.page.get(f"http://127.0.0.1:{agent.http_port}/ui/#/nodes/a")
+            self.page.wait_text("8123", "[aria-label='Registered services']")
+            self.page.get("about:blank")
 
     def test_a_slave_that_has_each_change_shows_no_unknown_lag(self):
         slave = self.start_replicas("slave1")

@@ -40,7 +40,14 @@ export interface GridNode {
   version: string | null;
   host: string | null;
 }
+export interface Registered {
+  service: string;
+  id: string;
+  port: number;
+  health: string;
+}
 export interface NodeDetail {
+  registered?: Registered[];
   zone?: string | null;
   address?: string;
   system?: string;
@@ -81,10 +88,13 @@ export interface ServerDetail extends Server {
   environment?: string[];
   properties?: Record<string, string>;
   logs?: string[];
+  service?: string;
+  port?: number;
   adapters?: Adapter[];
 }
 export interface LogPiece {
   text: string;
+  file_id: string;
   cursor: string;
   at_end: boolean;
 }
@@ -92,6 +102,8 @@ export interface LogPiece {
 export interface Rollout {
   application: string;
   kind: string;
+  state: string;
+  begun: string;
   switched: number;
   total: number;
   failure: string | null;

@@ -2,7 +2,8 @@ import type { ReactElement } from "react";
 import { path, post, remove } from "../data/client";
 import { useGrid, useRight, useServerState } from "../data/grid";
 import { href } from "../data/location";
-import type { Application } from "../data/types";
+import { useAnswer } from "../data/polling";
+import type { Application, Rollout } from "../data/types";
 import { Action } from "../parts/action";
 import { Card, Empty, Failure, Link, Missing, Page } from "../parts/layout";
 import { Problems } from "../parts/problems";
@@ -74,19 +75,34 @@ export function RolloutCard({ name }: { name: string }): ReactElement | null {
   );
 }
 
-/** The progress of each rolling restart. */
-export const RestartCards = (): ReactElement[] =>
-  [...useGrid().restarts].map(([id, { application, switched, total, waiting, begun_by: user }]) => (
-    <Card key={id} title={`Rolling restart of ${application}`}>
+/** Why the application's last rollout has failed, until another one begins. */
+function FailedRolloutCard({ name }: { name: string }): ReactElement | null {
+  const last = useAnswer<Rollout[]>(path`rollouts?app=${name}`).answer?.at(-1);
+  if (last?.state !== "failed") return null;
+  return (
+    <Card title={`The last ${last.kind} has failed`} aside={<Ago time={last.begun} />}>
       <div className="form">
-        <label>
-          {switched} of {count(total, "server")} restarted{user && ` · begun by ${user}`}
-          <progress value={switched} max={total} />
-        </label>
-        <Failure sentence={waiting ? `Waiting: ${waiting}` : undefined} />
+        <Failure sentence={last.failure ?? undefined} />
       </div>
     </Card>
-  ));
+  );
+}
+
+/** The progress of each rolling restart, or of those that concern the application `name`. */
+export const RestartCards = ({ name }: { name?: string }): ReactElement[] =>
+  [...useGrid().restarts]
+    .filter(([, one]) => !name || one.application.split(/, ?/).includes(name))
+    .map(([id, { application, switched, total, waiting, begun_by: user }]) => (
+      <Card key={id} title={`Rolling restart of ${application}`}>
+        <div className="form">
+          <label>
+            {switched} of {count(total, "server")} restarted{user && ` · begun by ${user}`}
+            <progress value={switched} max={total} />
+          </label>
+          <Failure sentence={waiting ? `Waiting: ${waiting}` : undefined} />
+        </div>
+      </Card>
+    ));
 
 export function Applications(): ReactElement {
   const { applications, servers } = useGrid();
@@ -145,6 +161,8 @@ export function ApplicationPage({ name }: { name: string }): ReactElement {
     >
       <Problems types={["application"]} subject={name} />
       <RolloutCard name={name} />
+      <RestartCards name={name} />
+      <FailedRolloutCard key={`failed ${name}`} name={name} />
       <ServerTable application={name} />
       <Versions key={name} application={application} />
     </Page>

@@ -1,8 +1,8 @@
-import type { ReactElement } from "react";
+import { type ReactElement, useMemo } from "react";
 import { path, post } from "../data/client";
 import { useGrid, useValues } from "../data/grid";
 import { useAnswer } from "../data/polling";
-import type { GridNode, NodeDetail } from "../data/types";
+import type { GridNode, NodeDetail, Registered } from "../data/types";
 import { Action } from "../parts/action";
 import { Card, Empty, Facts, Link, Missing, Page } from "../parts/layout";
 import { Problems } from "../parts/problems";
@@ -16,6 +16,12 @@ const columns: Column<GridNode>[] = [
   { title: "Load", value: ({ load }) => load?.toFixed(2) },
   { title: "Host", value: ({ host }) => host },
   { title: "Version", value: ({ version }) => version },
+];
+
+const registeredColumns: Column<Registered>[] = [
+  { title: "Service", value: ({ service }) => service, cell: ({ service }) => <Link page="services" name={service} /> },
+  { title: "Instance", value: ({ id }) => id },
+  { title: "Port", value: ({ port }) => port },
 ];
 
 export const NoNodes = (): ReactElement => (
@@ -42,7 +48,9 @@ export const Nodes = (): ReactElement => (
 );
 
 function KnownNode({ node: { name, state, running, host, load, version } }: { node: GridNode }): ReactElement {
-  const { answer: detail } = useAnswer<NodeDetail>(path`nodes/${name}`, state);
+  const { services } = useGrid();
+  const revision = useMemo(() => [state, services], [state, services]);
+  const { answer: detail } = useAnswer<NodeDetail>(path`nodes/${name}`, revision);
   const action = state.startsWith("drain") ? (
     <Action key="resume" verb="Resume" subject={name} run={() => post(path`nodes/${name}/resume`)} />
   ) : (
@@ -80,6 +88,11 @@ function KnownNode({ node: { name, state, running, host, load, version } }: { no
               Version: version,
             }}
           />
+        </Card>
+      )}
+      {!!detail?.registered?.length && (
+        <Card title="Registered services">
+          <Table noun="instances" rows={detail.registered} columns={registeredColumns} stateOf={(one) => one.health} />
         </Card>
       )}
       <ServerTable node={name} />

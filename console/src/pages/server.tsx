@@ -67,6 +67,8 @@ function KnownServer({ server }: { server: Server }): ReactElement {
               State: server.pid ? `${server.state}, process ${server.pid}` : server.state,
               Node: <Link page="nodes" name={server.node} />,
               Application: <Link page="applications" name={server.application} />,
+              Service: detail?.service && <Link page="services" name={detail.service} />,
+              Port: detail?.port,
               Activation: detail?.activation,
               Started: server.started_at && <Ago time={server.started_at} />,
               Restarts: server.restarts,

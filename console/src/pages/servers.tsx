@@ -15,13 +15,13 @@ const columns: Column<Server>[] = [
   },
   {
     title: "Started",
-    width: "7.5rem",
+    width: "6.5rem",
     value: (one) => one.started_at,
     cell: (one) => one.started_at && <Ago time={one.started_at} />,
   },
-  { title: "Crashes", width: "6rem", value: ({ crashes }) => crashes },
-  { title: "Memory", width: "7rem", value: (one) => one.memory_bytes, cell: (one) => mebibytes(one.memory_bytes) },
-  { title: "Last failure", width: "24%", value: (one) => one.check_failure ?? one.last_failure?.cause },
+  { title: "Crashes", width: "5rem", value: ({ crashes }) => crashes },
+  { title: "Memory", width: "6.5rem", value: (one) => one.memory_bytes, cell: (one) => mebibytes(one.memory_bytes) },
+  { title: "Last failure", width: "22%", value: (one) => one.check_failure ?? one.last_failure?.cause },
 ];
 
 const empty = (

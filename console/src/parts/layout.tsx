@@ -1,5 +1,4 @@
 import { Fragment, type ReactElement, type ReactNode, useEffect } from "react";
-import { useGrid } from "../data/grid";
 import { href } from "../data/location";
 import { State } from "./state";
 import { capitalised } from "./text";
@@ -14,10 +13,9 @@ interface PageProps {
 }
 
 export function Page({ title, about, parent, state, actions, children }: PageProps): ReactElement {
-  const { instance } = useGrid().caller;
   useEffect(() => {
-    document.title = `${title} · ${instance}`;
-  }, [title, instance]);
+    document.title = `${title} · Muster`;
+  }, [title]);
   return (
     <>
       <header className="page-head">

@@ -22,13 +22,15 @@ interface TableProps<Row> {
   stateOf?: (row: Row) => string;
   keepsOrder?: boolean;
   isBare?: boolean;
-  /** Shows each cell whole, on several lines if necessary. */
+  /** Shows each cell whole, on several lines if necessary, even in a long table. */
   wraps?: boolean;
   empty?: ReactNode;
 }
 
 const rowPx = 41;
 const spareRows = 20;
+/** A table with up to this many rows wraps its cells, because it need not leave rows out. */
+const wrappingRowsMax = 200;
 
 function useRowsInSight(body: RefObject<HTMLElement>, total: number): [number, number] {
   const [first, setFirst] = useState(0);
@@ -149,7 +151,7 @@ export function Table<Row>({
               ))}
             </tr>
           </thead>
-          <Body rows={shown} columns={columns} wraps={wraps} />
+          <Body rows={shown} columns={columns} wraps={wraps || shown.length <= wrappingRowsMax} />
         </table>
       </div>
       {shown.length === 0 && <Empty title={`No ${noun} match`} />}

@@ -42,6 +42,14 @@ std::vector<const instance*> service::callable(health worst) const {
 
 const service* view::find(std::string_view name) const { return by_name.get(in_lower_case(name)); }
 
+std::vector<const instance*> view::instances_on(std::string_view machine) const {
+  std::vector<const instance*> out;
+  if (const auto* places = by_machine.get(machine)) {
+    for (const auto& entry : *places) out.push_back(find(entry.value));
+  }
+  return out;
+}
+
 const instance* view::find(const place& at) const {
   const auto* whole = by_name.get(at.first);
   return whole != nullptr ? whole->instances.get(at.second) : nullptr;

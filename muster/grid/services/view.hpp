@@ -152,6 +152,8 @@ struct view {
   /// Finds a service by name, ignoring case. Returns null if there is none.
   [[nodiscard]] const service* find(std::string_view name) const;
   [[nodiscard]] const instance* find(const place& at) const;
+  /// The instances whose `instance::machine` has this name.
+  [[nodiscard]] std::vector<const instance*> instances_on(std::string_view machine) const;
   [[nodiscard]] const catalog::host* find_host(std::string_view name) const;
   /// Whether the service exists, even if this agent knows only its name and tags, and not its instances.
   [[nodiscard]] bool has(std::string_view name) const;

@@ -99,6 +99,14 @@ void describe_node(const call& asked) {
   }
   const auto* host = asked.state->services.find_host(asked.name);
   out["zone"] = text_or_null(host != nullptr ? config::zone_in(host->meta) : "");
+  auto& registered = out["registered"].emplace_array();
+  for (const auto* one : asked.state->services.instances_on(asked.name)) {
+    if (one->source != services::source::registered) continue;
+    registered.emplace_back(json::object{{"service", text(one->record->instance.name)},
+                                         {"id", text(one->id())},
+                                         {"port", one->port()},
+                                         {"health", to_string(one->verdict.status)}});
+  }
   out["problems"] = problems_of(asked, "node");
   asked.answer(out);
 }

@@ -221,6 +221,11 @@ void describe_server(const call& asked) {
   out["exe"] = text(described.exe);
   out["logs"] = texts_of(described.logs);
   out["adapters"] = adapters_of(asked);
+  for (const auto* one : asked.state->services.instances_on(deployed->entry.node)) {
+    if (one->source != services::source::deployed || one->server != asked.name) continue;
+    out["service"] = text(one->record->instance.name);
+    if (one->port() != 0) out["port"] = one->port();
+  }
   if (asked.sees_secrets) {
     out["options"] = texts_of(described.options);
     out["environment"] = texts_of(described.envs);
