@@ -261,6 +261,8 @@ int run_daemon(const daemon_description& description) {
   return status;
 }
 
+void defer_reload_signals() { os::block_signals({SIGHUP, SIGUSR2}); }
+
 void drop_recovery_after_reload(config::start_options& start) {
   if (!os::own_program::has_predecessor()) return;
   start.force = false;

@@ -116,4 +116,7 @@ void drop_recovery_after_reload(config::start_options& start);
 /// Prints why a daemon does not start, and returns the exit code.
 [[nodiscard]] int fail_start(std::string_view program, const error& cause);
 
+/// Keeps SIGHUP and SIGUSR2 pending until the daemon handles them. Call it first, because they would kill the process.
+void defer_reload_signals();
+
 }  // namespace muster::apps

@@ -9,6 +9,7 @@
 
 #include "apps/subcommands.hpp"
 #include "muster/grid/daemon/own_program.hpp"
+#include "muster/grid/daemon/service_notify.hpp"
 #include "muster/grid/daemon/settings/common_settings.hpp"
 #include "muster/net/cluster_address.hpp"
 #include "muster/os/clock.hpp"
@@ -114,6 +115,7 @@ result<void> await_network(std::string_view program, const std::function<result<
     if (cause != outcome.error().message) {
       cause = outcome.error().message;
       print_error(program, fmt::format("{}; waiting up to {} minutes for the network", cause, wait_max.count()));
+      os::notify_waiting(cause, /*counts_as_started=*/false);
     }
     std::this_thread::sleep_for(std::chrono::milliseconds{250});  // tidy: allow, because DNS can only be polled
   }

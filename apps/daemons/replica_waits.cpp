@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "muster/grid/daemon/service_notify.hpp"
+
 namespace muster::apps {
 
 std::string waiting_reason(const registry::published_state& state, bool is_open) {
@@ -34,7 +36,8 @@ std::string waiting_reason(const registry::published_state& state, bool is_open)
          "Muster.Registry.MinActiveSlaves requires";
 }
 
-wait_log::wait_log(std::function<std::string()> reason, event_log& log) : reason_{std::move(reason)}, log_{log} {
+wait_log::wait_log(std::function<std::string()> reason, std::function<bool()> lacks_master, event_log& log)
+    : reason_{std::move(reason)}, lacks_master_{std::move(lacks_master)}, log_{log} {
   strand_.post([this] { check(); });
 }
 
@@ -49,6 +52,7 @@ void wait_log::check() {
   if (now >= logs_at_) {
     logs_at_ = instant_never;
     log_.write(event{severity::warning, "replica_waiting"}.with("message", last_reason_));
+    os::notify_waiting(last_reason_, /*counts_as_started=*/lacks_master_());
   }
   strand_.at(now + check_interval, [this] { check(); });
 }

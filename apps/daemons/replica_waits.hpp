@@ -13,15 +13,18 @@ namespace muster::apps {
 /// `is_open` tells whether its client endpoints are open.
 [[nodiscard]] std::string waiting_reason(const registry::published_state& state, bool is_open);
 
-/// Logs why the replica is waiting, once for each reason that lasts longer than an ordinary start or failover.
+/// Logs why the replica is waiting, once for each reason that lasts longer than an ordinary start or failover. Until
+/// the daemon serves, it also tells the service manager. A replica that `lacks_master` then counts as started, so that
+/// it does not hold up the boot.
 class wait_log {
  public:
-  wait_log(std::function<std::string()> reason, event_log& log);
+  wait_log(std::function<std::string()> reason, std::function<bool()> lacks_master, event_log& log);
 
  private:
   void check();
 
   const std::function<std::string()> reason_;
+  const std::function<bool()> lacks_master_;
   event_log& log_;
   std::string last_reason_;
   instant logs_at_{instant_never};

@@ -119,6 +119,7 @@ void warn_of_unused_agent_options(const config::agent_command_line& line, const 
 }  // namespace
 
 int run_agent(std::string_view program, const std::vector<std::string>& arguments) {
+  defer_reload_signals();
   auto line = config::parse_agent_command_line(program, arguments);
   if (!line) return fail_start(program, line.error());
   using action = config::agent_command_line::action;

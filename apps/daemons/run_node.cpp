@@ -12,6 +12,7 @@
 namespace muster::apps {
 
 int run_node(std::string_view program, const std::vector<std::string>& arguments) {
+  defer_reload_signals();
   auto line = config::parse_node_command_line(program, arguments);
   if (!line) return fail_start(program, line.error());
   using action = config::node_command_line::action;

@@ -2,6 +2,7 @@
 // and 64-bit numbers as strings. It omits fields that are zero, false or empty.
 
 #include <future>
+#include <optional>
 #include <system_error>
 #include <utility>
 
@@ -81,7 +82,7 @@ class etcd_back_end final : public back_end {
   [[nodiscard]] http_request make_request(const char* target, const json::object& body) const {
     // With this header, an etcd member that has no leader rejects the request at once instead of waiting.
     http_request outgoing{"POST", target, serialize_json(body), {{"Grpc-Metadata-Hasleader", "true"}}};
-    if (!token_.empty()) outgoing.headers["Authorization"] = token_;
+    if (token_ && !token_->empty()) outgoing.headers["Authorization"] = *token_;
     return outgoing;
   }
 
@@ -96,7 +97,7 @@ class etcd_back_end final : public back_end {
       return response.failure(
           "with authentication, etcd refuses a client certificate that has a common name; use one without a CN");
     }
-    return response.failure("no valid answer from etcd's JSON gateway");
+    return response.failure(fmt::format("no valid answer from etcd; {}", etcd_gateway_advice));
   }
 
   /// Sends a request to etcd. After a failure that the login token may have caused, clears the token.
@@ -105,7 +106,7 @@ class etcd_back_end final : public back_end {
     const auto incoming = client_.send(make_request(target, body), sent_at + settings_.timeout);
     if (!incoming) {
       const bool is_suspect = policy_.handle_no_answer(sent_at, os::now());
-      if (is_suspect && incoming.error().code == errc::outcome_unknown) token_.clear();
+      if (is_suspect && incoming.error().code == errc::outcome_unknown) token_.reset();
       return fail(incoming.error());
     }
     json_response response{*incoming};
@@ -114,7 +115,7 @@ class etcd_back_end final : public back_end {
     } else if (!response.is_outage() || policy_.handle_no_answer(sent_at, os::now())) {
       // A token becomes invalid when it expires, etcd restarts or permissions change. Each case has a different HTTP
       // status, so drop the token after any such error.
-      token_.clear();
+      token_.reset();
     }
     return check(std::move(response), incoming->body);
   }
@@ -123,9 +124,9 @@ class etcd_back_end final : public back_end {
     if (settings_.user.empty()) return post(target, body);
     // Collect the result of a login that has finished since the last call. Ignore a failure, which may be outdated.
     if (login_.valid() && login_ends_within({})) (void)finish_login();
-    if (!token_.empty()) {
+    if (token_) {
       auto response = post(target, body);
-      if (!token_.empty() || response.error().code == errc::outcome_unknown) return response;
+      if (token_ || response.error().code == errc::outcome_unknown) return response;
     }
     if (const auto login = log_in(); !login) return fail(errc::unavailable, "{}", login.error().message);
     return post(target, body);
@@ -166,7 +167,13 @@ class etcd_back_end final : public back_end {
     const bool is_unanswered = !incoming && incoming.error().code == errc::outcome_unknown;
     policy_.handle_login_end(is_unanswered ? elapsed : duration::zero());
     if (!incoming) return fail(incoming.error());
-    const auto response = check(json_response{*incoming}, incoming->body);
+    json_response answer{*incoming};
+    // Continue without a token, as etcdctl does. The first request that etcd rejects then causes another login.
+    if (answer.text_at("/message") == "etcdserver: authentication is not enabled") {
+      token_ = "";
+      return {};
+    }
+    const auto response = check(std::move(answer), incoming->body);
     if (!response) return fail(response.error());
     auto token = response->text_at("/token");
     if (token.empty() || token.find_first_of("\r\n") != std::string::npos) {
@@ -180,7 +187,7 @@ class etcd_back_end final : public back_end {
   const std::string key_;  ///< the record's key, encoded as base64
   http_client& client_;
   login_policy policy_;
-  std::string token_;
+  std::optional<std::string> token_;  ///< null until a login; empty while etcd has no authentication
   duration retry_after_{};
   /// The pending login. While this future is valid, there is no token, and only the login's thread uses `client_`.
   std::future<login_outcome> login_;

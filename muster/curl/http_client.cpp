@@ -2,6 +2,7 @@
 
 #include <openssl/crypto.h>
 #include <openssl/err.h>
+#include <openssl/pem.h>
 #include <openssl/ssl.h>
 
 #include <algorithm>
@@ -22,6 +23,29 @@
 namespace muster::curl {
 namespace {
 
+bool trust_each_certificate(SSL_CTX* context, const std::string& file) {
+  X509_STORE* const store = SSL_CTX_get_cert_store(context);
+  X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
+  const std::unique_ptr<BIO, decltype(&BIO_free)> input{BIO_new_file(file.c_str(), "r"), &BIO_free};
+  bool has_one = false;
+  // Each attempt reads on, also if it fails, until the end of the file.
+  for (long position = -1; input && std::exchange(position, BIO_tell(input.get())) < BIO_tell(input.get());) {
+    const std::unique_ptr<X509, decltype(&X509_free)> next{
+        PEM_read_bio_X509_AUX(
+            input.get(), nullptr, [](char*, int, int, void*) { return 0; }, nullptr),
+        &X509_free};
+    has_one |= next && X509_STORE_add_cert(store, next.get()) == 1;
+  }
+  ERR_clear_error();
+  return has_one;
+}
+
+bool load_authorities(SSL_CTX* context, const http_tls_files& files) {
+  if (files.ca_file.empty()) return SSL_CTX_set_default_verify_paths(context) == 1;
+  if (files.trusts_each_certificate) return trust_each_certificate(context, files.ca_file);
+  return SSL_CTX_load_verify_file(context, files.ca_file.c_str()) == 1;
+}
+
 result<void> load_tls_files(SSL_CTX* context, const http_tls_files& files, std::string_view owner) {
   // Supply an empty password, so that OpenSSL does not prompt at the terminal if the key is encrypted.
   SSL_CTX_set_default_passwd_cb(context, [](char*, int, int, void*) { return 0; });
@@ -30,9 +54,7 @@ result<void> load_tls_files(SSL_CTX* context, const http_tls_files& files, std::
     return fail(errc::invalid_argument, "{} file '{}' must be readable and contain {} in PEM format", owner, file,
                 content);
   };
-  const int has_authorities = files.ca_file.empty() ? SSL_CTX_set_default_verify_paths(context)
-                                                    : SSL_CTX_load_verify_file(context, files.ca_file.c_str());
-  if (has_authorities != 1) return unusable(files.ca_file, "a CA certificate");
+  if (!load_authorities(context, files)) return unusable(files.ca_file, "a CA certificate");
   if (files.cert_file.empty()) return {};
   if (SSL_CTX_use_certificate_chain_file(context, files.cert_file.c_str()) != 1) {
     return unusable(files.cert_file, "a certificate");
@@ -88,6 +110,10 @@ struct http_attempt {
   [[nodiscard]] std::string explain(const curl::transfer& transfer, CURLcode code) const {
     if (!failure.empty()) return failure;
     if (code == CURLE_FILESIZE_EXCEEDED || code == CURLE_WRITE_ERROR) return "the answer is too large";
+    if ((code == CURLE_UNSUPPORTED_PROTOCOL || code == CURLE_WEIRD_SERVER_REPLY) &&
+        !settings.advice_if_not_http.empty()) {
+      return fmt::format("{}; {}", transfer.describe(code), settings.advice_if_not_http);
+    }
     const bool is_repeat_refused = has_sent && (code == CURLE_COULDNT_CONNECT || code == CURLE_COULDNT_RESOLVE_HOST ||
                                                 code == CURLE_ABORTED_BY_CALLBACK);
     return transfer.describe(is_repeat_refused ? CURLE_GOT_NOTHING : code);

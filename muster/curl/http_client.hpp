@@ -55,6 +55,9 @@ struct http_tls_files {
   std::string ca_file{};    ///< if empty, the system's CAs are trusted
   std::string cert_file{};  ///< if empty, the client presents no certificate
   std::string key_file{};
+  /// Reads `ca_file` as Go's programs do: each certificate in it is trusted, even if it is no root, and corrupt ones
+  /// are skipped.
+  bool trusts_each_certificate{false};
 };
 
 struct client_settings {
@@ -65,6 +68,7 @@ struct client_settings {
   std::string_view owner;
   std::size_t response_bytes_max;
   errc untrusted_code{errc::unavailable};  ///< how `send` fails if the server's certificate is not trusted
+  std::string_view advice_if_not_http{};   ///< a string literal for the error if the server speaks another protocol
 };
 
 /// Creates a client. Fails with `invalid_argument` if a TLS file is unusable. The client rereads the files for each new

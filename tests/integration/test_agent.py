@@ -65,6 +65,17 @@ class AgentTest(unittest.TestCase):
         self.assertRegex(result.stderr, rf"\Amuster agent: [^\n]*{re.escape(says)}[^\n]*\n\Z")
 
 
+class WatchTest(AgentTest):
+    def test_each_change_of_an_instance_changes_the_answer_that_traefik_watches(self):
+        agent = self.grid.add_server("a").start()
+        answers = []
+        for checks in ({}, {"Check": ttl(Status="passing")}):
+            for fields in ({"Port": 81}, {"Port": 82}, {"Port": 82, "Address": "127.0.0.2"}):
+                agent.consul.register("web-1", **fields, **checks)
+                answers.append(agent.request("GET", "/v1/health/state/any")[2])
+        self.assertEqual(len(set(answers)), len(answers), answers)
+
+
 class OptionsTest(AgentTest):
     def config(self, *words):
         return dict(line.split("=", 1) for line in muster("agent", *words, "--print-config").splitlines())

@@ -73,7 +73,7 @@ class ThreeMembers(PortTests, unittest.TestCase):
     def test_another_kind_of_server_is_not_taken_for_an_empty_arbiter(self):
         for response, reason in ((b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}", "no valid answer from etcd"),
                                  (b"HTTP/1.1 200 OK\r\nContent-Length: 2000000\r\n\r\n{}", "the answer is too large"),
-                                 (b"SSH-2.0-server\r\n\r\n", "the answer is not HTTP")):
+                                 (b"SSH-2.0-server\r\n\r\n", "not HTTP; Muster needs etcd's JSON gateway")):
             self.assertIn(reason, self.port(endpoints=[self.serve_once(lambda _: response)]).read()["message"])
 
     def test_the_same_fault_gives_the_same_message(self):
@@ -93,10 +93,6 @@ class ThreeMembers(PortTests, unittest.TestCase):
 
     def test_an_endpoint_may_have_a_host_name(self):
         self.assertEqual(self.port(endpoints=[f"http://localhost:{self.arbiter.members[0].port}"]).read(), MISSING)
-
-    def test_a_password_is_not_ignored_by_an_etcd_without_users(self):
-        port = self.port(user="a", password_file=write_file(self.arbiter.path("password"), "b"))
-        self.assertIn("authentication is not enabled", port.read()["message"])
 
 
 class TlsAndPassword(PortTests, unittest.TestCase):

@@ -8,8 +8,10 @@ import subprocess
 from pathlib import Path
 
 import test_agent
-from support.certificates import CompanyCA
-from support.grid import PATIENCE_S, wait_until
+from support.certificates import CompanyCA, properties_for
+from support.grid import MUSTER, PATIENCE_S, wait_until
+from support.ports import free_port
+from support.program import Program
 
 GUIDE = Path(__file__).resolve().parents[2] / "docs/guide/agents.md"
 
@@ -36,6 +38,7 @@ class CompanyCATest(test_agent.AgentTest):
         subprocess.run(["sh", "-ec", request.replace("server/CN=a", f"{role}/CN={name}")], cwd=out, check=True,
                        capture_output=True)
         self.ca.sign(out / "request.pem", out / "signed.pem", "lower")
+        (out / "signed.pem").write_text((out / "signed.pem").read_text().rstrip())  # as Vault writes it
         (out / "intermediates.pem").write_text(self.ca.text_of("lower", "upper"))
         (out / "root.pem").write_text(self.ca.text_of("root"))
         subprocess.run(["sh", "-ec", assembly], cwd=out, check=True)
@@ -62,6 +65,22 @@ class CompanyCATest(test_agent.AgentTest):
         slave.wait_health({"n/w": "passing"})
         self.assertTrue(self.admits_at_server_endpoints(master, files))
         self.assertNotIn("certificate", master.muster("status"))
+
+    def test_a_missing_line_break_between_two_certificates_is_named(self):
+        files = self.ca.issue("a", issuer="upper")
+        (files / "cert.pem").write_text(self.ca.text_of("a").rstrip() + self.ca.text_of("upper"))
+        self.assert_refused("--server", "--tls", files, "--data", self.folder / "a", says="lacks a line break")
+
+    def test_a_server_agent_joins_a_cluster_of_actors_with_its_certificate(self):
+        address = f"127.0.0.1:{free_port()}"
+        server = self.grid.add_server("a", "--tls", self.ca.issue("a"), "--cluster.name=shop",
+                                      f"--cluster.listen={address}", f"--cluster.seeds={address}").start()
+        certificate = [f"--{name}={value}" for name, value in properties_for(self.ca.issue("b")).items()]
+        with Program(MUSTER, "receptionist", "--cluster.name=shop", "--listen=127.0.0.1:0", f"--seed={address}",
+                     *certificate) as member:
+            member.write_line("register printers laser")
+            wait_until(lambda: "printers" in server.muster("cluster", "keys"), "the replica has the member's key")
+        self.assertRegex(server.muster("cluster", "members"), r"(?m)^a +up")
 
     def test_a_slave_whose_certificate_has_expired_does_not_replace_a_working_master(self):
         master = self.start_alone("a").wait_joined()

@@ -126,7 +126,8 @@ class HangingMasterTest(unittest.TestCase):
         ways = ("ice-both", "http-master", "http-slave", "http-agent")
         for way in ways:
             with self.subTest(way):
-                wait_until(lambda way=way: run(*self.command("token create first-{x}", way)).returncode == 0, "it works")
+                wait_until(lambda way=way: run(*self.command("token create first-{x}", way)).returncode == 0,
+                           "it works")
                 with hang_disk(self.master):
                     result = run(*self.command("token create {x}", way))
                 self.assertEqual(result.returncode, 1)

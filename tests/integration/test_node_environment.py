@@ -94,6 +94,10 @@ class ProcessTest(ScriptTest):
         self.assertEqual(self.output_of("printenv KEPT LIST NEW", envs=["LIST=new:$LIST", "NEW=$KEPT/$UNSET/a=b"]),
                          ["kept", "new:old", "kept//a=b"])
 
+    def test_a_server_does_not_take_the_nodes_journal_for_its_own(self) -> None:
+        self.start_grid(env={"JOURNAL_STREAM": "8:1", "INVOCATION_ID": "a", "KEPT": "kept"})
+        self.assertEqual(self.output_of("printenv JOURNAL_STREAM INVOCATION_ID KEPT"), ["kept"])
+
     def test_the_working_directory_is_that_of_the_descriptor_or_of_the_node(self) -> None:
         self.start_grid()
         self.assertEqual(self.output_of("pwd -P", pwd=SCRATCH), [str(self.grid.scratch)])

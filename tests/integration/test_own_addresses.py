@@ -66,6 +66,18 @@ class DaemonTest(unittest.TestCase):
 
 @needs_namespaces
 class LateNetworkTest(DaemonTest):
+    def test_a_signal_for_a_reload_does_not_kill_a_daemon_that_waits_for_its_address(self):
+        for machine in (self.a, self.b):
+            change_address(machine, "delete", machine.host)
+        daemons = self.start_agent(self.a, "--server", "--bind", self.a.host), self.start_registry(self.b, self.b.host)
+        for daemon, machine in zip(daemons, (self.a, self.b)):
+            wait_log(daemon, WAITING)
+            for number in (signal.SIGHUP, signal.SIGUSR2):
+                daemon.process.send_signal(number)
+            change_address(machine, "add", machine.host)
+            wait_log(daemon, "event=serving")
+            self.assertIsNone(daemon.process.poll())
+
     def test_a_registry_does_not_give_up_if_its_name_and_then_its_address_are_late(self):
         change_address(self.a, "delete", self.a.host)
         master = self.start_registry(self.a, "a.test")

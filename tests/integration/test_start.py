@@ -98,6 +98,15 @@ class ServiceTest(unittest.TestCase):
         slave.stop()
         self.assertIn("STOPPING=1", self.notification(PATIENCE_S))
 
+    def test_a_slave_that_waits_for_its_master_does_not_hold_up_the_boot(self):
+        master, slave = self.grid.add("Master"), self.grid.add("slave1")
+        slave.start(wait=False, env={"NOTIFY_SOCKET": self.path})
+        ready, status = self.notification(PATIENCE_S)
+        self.assertEqual(ready, "READY=1")
+        self.assertRegex(status, "^STATUS=waiting: .*master")
+        master.start()
+        self.assertIn("STATUS=replica slave1 serves", self.notification(PATIENCE_S))
+
     def test_a_replaced_master_that_restarts_never_reports_ready_and_accepts_no_connections(self):
         master, slave = self.grid.add("Master").start(), self.grid.add("slave1").start()
         wait_active_slaves(master, 1)

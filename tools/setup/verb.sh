@@ -159,6 +159,7 @@ need_test_servers() {
   need_unpacked prometheus prometheus
   need_unpacked promtool prometheus
   need_unpacked etcd etcd-server
+  need_unpacked etcdctl etcd-client
   need_unpacked nginx nginx
   need_unpacked systemd-resolved systemd-resolved systemd/systemd-resolved
 }

@@ -58,6 +58,10 @@ result<Owner> read_pem(const std::filesystem::path& file, auto parse, std::strin
   const owned_buffer buffer{BIO_new_mem_buf(text->data(), static_cast<int>(text->size()))};
   pem_password_cb* const no_password = [](char*, int, int, void*) { return -1; };
   Owner object{buffer ? parse(buffer.get(), nullptr, no_password, nullptr) : nullptr};
+  if (!object && text->find("----------BEGIN") != std::string::npos) {
+    return fail(errc::invalid_argument, "'{}' lacks a line break between an END line and the next BEGIN line; add it",
+                file.string());
+  }
   if (!object) return fail(errc::invalid_argument, "'{}' has no {} in PEM format", file.string(), expected);
   return object;
 }

@@ -39,8 +39,8 @@ environment environment::inherited() {
     const std::size_t equals = entry.find('=');
     if (equals != std::string_view::npos) out.variables_.emplace(entry.substr(0, equals), entry.substr(equals + 1));
   }
-  for (const char* name :
-       {"NOTIFY_SOCKET", "WATCHDOG_PID", "WATCHDOG_USEC", "LISTEN_PID", "LISTEN_FDS", "LISTEN_FDNAMES"}) {
+  for (const char* name : {"NOTIFY_SOCKET", "WATCHDOG_PID", "WATCHDOG_USEC", "LISTEN_PID", "LISTEN_FDS",
+                           "LISTEN_FDNAMES", "JOURNAL_STREAM", "INVOCATION_ID"}) {
     out.variables_.erase(name);
   }
   if (const auto entry = out.variables_.extract(private_name_variable)) out.variables_.erase(entry.mapped());
