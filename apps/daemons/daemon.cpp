@@ -31,7 +31,7 @@ result<void> examine_successor(const daemon_description& description, const os::
                                lifetime& running) {
   using question = os::own_program::question;
   if (!description.check_configuration) {
-    return fail(errc::unsupported, "only a node can be reloaded; restart this registry instead");
+    return fail(errc::unsupported, "only a node or an agent can be reloaded; restart this registry instead");
   }
   const auto version = program.ask(question::version);
   if (!version) return fail(version.error());
@@ -61,8 +61,8 @@ result<void> examine_successor(const daemon_description& description, const os::
 
 /// The status text for the service manager. packaging/muster-systemd reads a reload's outcome from it, and uses the
 /// timestamp to distinguish this reload from the previous one.
-std::string service_status(const daemon_description& description, std::string_view reload_outcome) {
-  auto serves = fmt::format("{} {} serves", description.kind, description.name);
+std::string service_status(const daemon_description& description, bool is_ready, std::string_view reload_outcome) {
+  auto serves = fmt::format("{} {} {}", description.kind, description.name, is_ready ? "serves" : "is starting");
   if (reload_outcome.empty()) return serves;
   return fmt::format("{}; at {} the reload {}", serves, api::to_time_text(os::wall_clock_ms()), reload_outcome);
 }
@@ -95,6 +95,7 @@ int serve(const daemon_description& description, const os::own_program& program,
   lifetime process_lifetime;
   const configuration& loaded = description.loaded_configuration;
   const bool survives_hangup = config::value_reader{loaded.properties}.boolean("Ice.Nohup");
+  std::atomic<bool> is_ready{false};
   std::atomic<bool> wants_reload{false};
   std::atomic<bool> wants_stop{false};
   auto listener = os::signal_listener::start({SIGINT, SIGTERM, SIGHUP, SIGUSR2}, [&](int signal) {
@@ -103,7 +104,7 @@ int serve(const daemon_description& description, const os::own_program& program,
     if (!fit) {
       log.write(event{severity::error, "reload_refused"}.with("message", fit.error().message));
       process_lifetime.refuse_reload(fit.error().message);
-      return os::notify_status(service_status(description, "was refused: " + fit.error().message));
+      return os::notify_status(service_status(description, is_ready, "was refused: " + fit.error().message));
     }
     if (signal == SIGINT && wants_stop) process_lifetime.set_is_interrupted_again();
     (signal == SIGUSR2 ? wants_reload : wants_stop) = true;
@@ -116,7 +117,8 @@ int serve(const daemon_description& description, const os::own_program& program,
   process->inherit(std::move(inherited));
   auto opened = process->open([&] {
     process_log.write(event{severity::info, "serving"}.with(description.kind, description.name));
-    os::notify_ready(service_status(description, program.is_successor() ? "succeeded" : ""));
+    is_ready = true;
+    os::notify_ready(service_status(description, is_ready, program.is_successor() ? "succeeded" : ""));
     if (link != nullptr) link->ready();
   });
   if (opened && link != nullptr) opened = link->write_pid();

@@ -530,8 +530,7 @@ void registry_process::start() {
   reachability_.emplace(
       setup_.communicator, setup_.settings, std::bind_front(&registry::service::current, &service),
       [&service](auto found) { report(service, &registry::replica_report::unreachable, std::move(found)); });
-  waits_.emplace([this] { return health().waiting; }, [&service] { return service.current()->master_name.empty(); },
-                 setup_.log);
+  waits_.emplace([this] { return health(); }, setup_.log);
   address_.emplace(
       core_->host().endpoints().published.internal,
       probes::address_watch::ports{std::bind_front(&replica_core::publish_current_addresses, &*core_),

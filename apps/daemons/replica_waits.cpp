@@ -36,8 +36,7 @@ std::string waiting_reason(const registry::published_state& state, bool is_open)
          "Muster.Registry.MinActiveSlaves requires";
 }
 
-wait_log::wait_log(std::function<std::string()> reason, std::function<bool()> lacks_master, event_log& log)
-    : reason_{std::move(reason)}, lacks_master_{std::move(lacks_master)}, log_{log} {
+wait_log::wait_log(std::function<os::health()> health, event_log& log) : health_{std::move(health)}, log_{log} {
   strand_.post([this] { check(); });
 }
 
@@ -45,14 +44,17 @@ void wait_log::check() {
   constexpr std::chrono::seconds check_interval{1};
   constexpr std::chrono::seconds ordinary_wait{10};
   const instant now = strand_.now();
-  if (auto reason = reason_(); reason != last_reason_) {
-    logs_at_ = reason.empty() ? instant_never : now + ordinary_wait;
-    last_reason_ = std::move(reason);
+  const auto replica = health_();
+  if (replica.is_serving && std::exchange(has_replaced_status_, false)) os::notify_wait_ended();
+  if (replica.waiting != last_reason_) {
+    logs_at_ = replica.waiting.empty() ? instant_never : now + ordinary_wait;
+    last_reason_ = replica.waiting;
   }
   if (now >= logs_at_) {
     logs_at_ = instant_never;
     log_.write(event{severity::warning, "replica_waiting"}.with("message", last_reason_));
-    os::notify_waiting(last_reason_, /*counts_as_started=*/lacks_master_());
+    has_replaced_status_ = !replica.is_serving;
+    if (has_replaced_status_) os::notify_waiting(last_reason_, /*counts_as_started=*/replica.master.empty());
   }
   strand_.at(now + check_interval, [this] { check(); });
 }

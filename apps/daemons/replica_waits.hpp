@@ -4,6 +4,7 @@
 #include <string>
 
 #include "muster/base/event.hpp"
+#include "muster/grid/daemon/http/http_health.hpp"
 #include "muster/grid/registry/published_state.hpp"
 #include "muster/os/strand.hpp"
 
@@ -13,21 +14,21 @@ namespace muster::apps {
 /// `is_open` tells whether its client endpoints are open.
 [[nodiscard]] std::string waiting_reason(const registry::published_state& state, bool is_open);
 
-/// Logs why the replica is waiting, once for each reason that lasts longer than an ordinary start or failover. Until
-/// the daemon serves, it also tells the service manager. A replica that `lacks_master` then counts as started, so that
-/// it does not hold up the boot.
+/// Logs why the replica is waiting, once for each reason that lasts longer than an ordinary start or failover. If the
+/// replica does not serve meanwhile, it also tells the service manager. Without a master, the replica then counts as
+/// started, so that it does not hold up the boot.
 class wait_log {
  public:
-  wait_log(std::function<std::string()> reason, std::function<bool()> lacks_master, event_log& log);
+  wait_log(std::function<os::health()> health, event_log& log);
 
  private:
   void check();
 
-  const std::function<std::string()> reason_;
-  const std::function<bool()> lacks_master_;
+  const std::function<os::health()> health_;
   event_log& log_;
   std::string last_reason_;
   instant logs_at_{instant_never};
+  bool has_replaced_status_{false};
   os::strand strand_{{.name = "waits"}};
 };
 

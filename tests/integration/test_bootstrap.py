@@ -47,6 +47,7 @@ class BootstrapTest(EqualServersTest):
             systemd.settimeout(PATIENCE_S)
             self.a.start(wait=False, env={"NOTIFY_SOCKET": systemd.getsockname()})
             self.assertIn(b"READY=1", systemd.recv(4096))
+            self.assertIn(b"STATUS=waiting: ", systemd.recv(4096))
 
     def test_only_the_servers_own_root_token_authorises_it(self):
         self.start(*self.servers, self.agent)

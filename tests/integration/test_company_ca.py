@@ -81,6 +81,7 @@ class CompanyCATest(test_agent.AgentTest):
             member.write_line("register printers laser")
             wait_until(lambda: "printers" in server.muster("cluster", "keys"), "the replica has the member's key")
         self.assertRegex(server.muster("cluster", "members"), r"(?m)^a +up")
+        self.assertNotIn("has no effect", server.log())
 
     def test_a_slave_whose_certificate_has_expired_does_not_replace_a_working_master(self):
         master = self.start_alone("a").wait_joined()

@@ -1,6 +1,7 @@
 #include "muster/grid/daemon/service_notify.hpp"
 
 #include <mutex>
+#include <optional>
 #include <string>
 
 #ifdef MUSTER_HAVE_SYSTEMD
@@ -26,27 +27,30 @@ std::string status_line(std::string_view status) {
   return out;
 }
 
-// NOLINTBEGIN(cppcoreguidelines-avoid-non-const-global-variables): a process has one service manager
-std::mutex readiness_mutex;
-bool has_notified_ready = false;
-// NOLINTEND(cppcoreguidelines-avoid-non-const-global-variables)
+struct last_status {
+  std::mutex mutex;
+  std::string line;
+};
+
+/// Sends `fields` and a status line: the new one, which it remembers, or else the last one.
+void notify_with_status(const std::string& fields, std::optional<std::string_view> status) {
+  static last_status last;
+  const std::lock_guard lock{last.mutex};
+  if (status) last.line = status_line(*status);
+  if (!last.line.empty()) notify(fields + last.line);
+}
 
 }  // namespace
 
-void notify_ready(std::string_view status) {
-  const std::lock_guard lock{readiness_mutex};
-  has_notified_ready = true;
-  notify("READY=1\n" + status_line(status));
-}
+void notify_ready(std::string_view status) { notify_with_status("READY=1\n", status); }
+
+void notify_status(std::string_view status) { notify_with_status("", status); }
 
 void notify_waiting(std::string_view reason, bool counts_as_started) {
-  const std::lock_guard lock{readiness_mutex};
-  if (!has_notified_ready) {
-    notify((counts_as_started ? "READY=1\n" : "") + status_line("waiting: " + std::string{reason}));
-  }
+  notify((counts_as_started ? "READY=1\n" : "") + status_line("waiting: " + std::string{reason}));
 }
 
-void notify_status(std::string_view status) { notify(status_line(status)); }
+void notify_wait_ended() { notify_with_status("", std::nullopt); }
 
 void notify_stopping() { notify("STOPPING=1"); }
 

@@ -58,6 +58,7 @@ bool has_known_prefix(const property_map& properties, const std::string& name) {
       {"Ice", "IceSSL", "IceMX", "IceGrid", "IceGridAdmin", "IceLocatorDiscovery", "Muster"});
   const std::string prefix = name.substr(0, name.find('.'));
   if (prefix == name) return false;
+  if (prefix == "cluster") return properties.contains("IceGrid.Registry.Client.Endpoints");  // only a replica joins one
   return std::ranges::find(known_prefixes, prefix) != known_prefixes.end() ||
          properties.contains("Ice.Plugin." + prefix) || properties.contains("Ice.Plugin." + prefix + ".cpp");
 }
