@@ -101,11 +101,13 @@ instant turn_watch::check(instant now) {
         thread->is_slow_ = false;
       } else if (thread->is_slow_) {
         still_slow.push_back(thread);
-      } else if (thread->operation_ == &blocking_operation) {
-        continue;  // a blocking call is meant to take long
       } else if (auto handler = now - thread->seen_since_ >= limit ? handler_of(*thread, now) : std::nullopt) {
         thread->is_slow_ = true;
-        begun.push_back({*std::move(handler), thread, thread->seen_since_});
+        if (thread->operation_ == &blocking_operation) {
+          ++slow_count_;  // Count it, but do not log it: a blocking call is meant to take long.
+        } else {
+          begun.push_back({*std::move(handler), thread, thread->seen_since_});
+        }
       }
     }
   });

@@ -87,7 +87,8 @@ TEST_F(a_slow_turn, is_not_reported_for_a_long_call_in_run_blocking) {
   has_begun->get_future().wait();
   // This turn begins later, so the watchdog would have reported the blocking call before it.
   system_.spawn<bake>("baker", [this](bake) { opened_.wait(); }).tell({});
-  expect_named("/user/baker#", "test.slow_turns.bake");
+  EXPECT_TRUE(log_.wait_for("slow_turn actor=", "/user/baker#"));
+  door_.set_value();
   for (const auto& line : log_.lines()) EXPECT_EQ(line.find("run_blocking"), std::string::npos) << line;
 }
 

@@ -128,7 +128,9 @@ TEST_P(a_request, that_has_expired_in_the_mailbox_is_a_dead_letter_and_is_not_ha
   offer("a");
   auto slow = ask(2s);
   nodes_.advance(100ms);
-  for (const char* from : {"a", "c"}) EXPECT_EQ(wait(ask(0s, 500ms, from)).error().code, errc::timed_out);
+  // Each timeout is longer than the time for which the actor has been busy, or it would reject the request at once.
+  EXPECT_EQ(wait(ask(0s, 500ms, "a")).error().code, errc::timed_out);
+  EXPECT_EQ(wait(ask(0s, 1s, "c")).error().code, errc::timed_out);
   EXPECT_TRUE(wait(std::move(slow)));
   nodes_.advance(1s);
   EXPECT_EQ(begun_, 1);

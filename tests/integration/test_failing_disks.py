@@ -59,12 +59,13 @@ class FailingDiskTest(FoundedGridTest):
             status, _, text = self.founder.request("GET", "/health")
             self.assertEqual((status, json.loads(text)["status"]), (200, "serving"))
             self.wait_writable(self.founder, 503)
-            self.assertIn("disk_failing", self.founder.muster("status"))
+            wait_until(lambda: "disk_failing" in self.founder.muster("status"), "the status names the disk")
         self.wait_writable(self.founder, 200)
         self.wait_problems(self.founder)
 
     def test_commands_that_waited_for_a_hanging_disk_do_not_stop_a_program_much_later(self):
         self.restart_with_bad_disk(self.founder)
+        self.slave.stop()  # Otherwise the agent would pass the commands to the slave.
         api = self.founder.api(self.token)
         with ThreadPoolExecutor() as pool, hang_disk(self.founder):
             client = Agent(self.founder.http_port, headers={"X-Consul-Token": self.token})

@@ -71,25 +71,28 @@ std::map<std::string_view, node_ref> hosts_of(const reading& in, std::string_vie
   return out;
 }
 
-/// Whether an instance without checks gets a synthetic one, even if the checks of its host show its health.
-enum class synthetic_check : bool { if_needed, always };
-
-/// Appends the instance's checks. Clients such as Traefik read health only from checks, so a synthetic check is added
-/// if neither the instance's checks nor its host's show its health. They also watch only the checks for changes, so
-/// each check carries the instance's indexes.
-void add_instance_checks(const services::instance& one, json::array& out,
-                         synthetic_check wanted = synthetic_check::if_needed) {
-  const auto add = [&](const catalog::service_check& check) {
-    auto entry = check_json(one.host_name(), one.record.get(), check);
-    entry["CreateIndex"] = one.created_index;
-    entry["ModifyIndex"] = one.modified_index;
-    out.emplace_back(std::move(entry));
-  };
-  std::ranges::for_each(one.record->checks, add);
-  if (!one.record->checks.empty() || (one.host && one.server.empty() && wanted == synthetic_check::if_needed)) return;
+json::object synthetic_check(const services::instance& one) {
   const catalog::check_definition own{"muster:" + one.id(), fmt::format("Muster: {}", to_string(one.source)),
                                       fmt::format("port {}", one.port()), catalog::check_kind::external};
-  add({own, {one.verdict.status, one.verdict.reason}});
+  return check_json(one.host_name(), one.record.get(), {own, {one.verdict.status, one.verdict.reason}});
+}
+
+/// Appends the instance's checks. Clients such as Traefik read health only from checks, so a synthetic check is added
+/// if neither the instance's checks nor its host's show its health.
+void add_instance_checks(const services::instance& one, json::array& out) {
+  for (const auto& check : one.record->checks) out.emplace_back(check_json(one.host_name(), one.record.get(), check));
+  if (one.record->checks.empty() && (!one.host || !one.server.empty())) out.emplace_back(synthetic_check(one));
+}
+
+/// Like `add_instance_checks`, for an empty `out`, but each change of the instance changes the result. Traefik watches
+/// only the list of all checks.
+void add_watched_checks(const services::instance& one, json::array& out) {
+  add_instance_checks(one, out);
+  if (out.empty()) out.emplace_back(synthetic_check(one));
+  for (auto& check : out) {
+    check.get_object()["CreateIndex"] = one.created_index;
+    check.get_object()["ModifyIndex"] = one.modified_index;
+  }
 }
 
 void add_host_checks(const catalog::host* host, json::array& out) {
@@ -97,14 +100,16 @@ void add_host_checks(const catalog::host* host, json::array& out) {
   for (const auto& check : host->checks) out.emplace_back(check_json(host->name, /*owner=*/nullptr, check));
 }
 
+/// `status` is the state that `health/state/` asks for, and is empty for the other routes.
 result<written> checks_text(const reading& in, const std::map<std::string_view, node_ref>& nodes,
-                            const instance_list& instances, std::string_view status = "any",
-                            synthetic_check wanted = synthetic_check::if_needed) {
+                            const instance_list& instances, std::string_view status = {}) {
   item_writer out{"[]", in};
   json::array checks;
   const auto write_checks = [&] {
     for (const auto& check : std::exchange(checks, {})) {
-      if (status == "any" || std::string_view{check.at("Status").get_string()} == status) out.add(check);
+      if (status.empty() || status == "any" || std::string_view{check.at("Status").get_string()} == status) {
+        out.add(check);
+      }
     }
   };
   for (const auto& [name, node] : nodes) {
@@ -112,7 +117,7 @@ result<written> checks_text(const reading& in, const std::map<std::string_view, 
     write_checks();
   }
   for (const auto* one : instances) {
-    add_instance_checks(*one, checks, wanted);
+    status == "any" ? add_watched_checks(*one, checks) : add_instance_checks(*one, checks);
     write_checks();
   }
   return out.finish();
@@ -225,9 +230,7 @@ result<written> health_state(const reading& in) {
   if (in.wanted.name != "any" && !catalog::parse_health(in.wanted.name)) {
     return fail(errc::invalid_argument, "the state must be any, passing, warning or critical");
   }
-  // Traefik learns of changes only from the answer for `any`, so that must have a check for each instance.
-  const auto wanted = in.wanted.name == "any" ? synthetic_check::always : synthetic_check::if_needed;
-  return checks_text(in, hosts_of(in), of_node(in), in.wanted.name, wanted);
+  return checks_text(in, hosts_of(in), of_node(in), in.wanted.name);
 }
 
 result<written> status_leader(const reading& in) { return written{serialize_json(json::string_view{in.state.leader})}; }
