@@ -101,7 +101,7 @@ result<std::shared_ptr<registry_login::session>> registry_login::open() {
   const std::lock_guard lock{mutex_};
   if (session_) return *session_;
   return session_.emplace(log_in().map([this](ice::admin_client&& client) {
-    return std::shared_ptr<session>{new session{std::move(client), {"the registry", address()->timeouts}}};
+    return std::make_shared<session>(std::move(client), address()->timeouts);
   }));
 }
 

@@ -53,6 +53,9 @@ class registry_login {
 
  private:
   struct session {
+    session(ice::admin_client&& logged_in, command_timeouts timeouts)
+        : client{std::move(logged_in)}, watch{"the registry", timeouts} {}
+
     ice::admin_client client;
     peer_watch watch;
 

@@ -30,6 +30,7 @@ class a_stop_token : public ::testing::Test {
   }
   [[nodiscard]] std::vector<bool> stopped() const {
     std::vector<bool> out;
+    out.reserve(tokens_.size());
     for (const auto& token : tokens_) out.push_back(token.stop_requested());
     return out;
   }

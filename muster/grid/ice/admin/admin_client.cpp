@@ -137,7 +137,7 @@ bool logs_in_by_certificate(Ice::Properties& properties) {
 std::shared_ptr<IceGrid::AdminSessionPrx> create_admin_session(const std::shared_ptr<Ice::ObjectPrx>& checked,
                                                                Ice::Properties& properties) {
   const auto registry = Ice::uncheckedCast<IceGrid::RegistryPrx>(checked);
-  const auto session =
+  auto session =
       logs_in_by_certificate(properties)
           ? registry->createAdminSessionFromSecureConnection()
           : registry->createAdminSession(properties.getPropertyWithDefault("IceGridAdmin.Username", "muster"),

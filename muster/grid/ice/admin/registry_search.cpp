@@ -115,7 +115,7 @@ std::shared_ptr<Ice::ObjectPrx> registry_search::connect(const std::shared_ptr<I
   const auto connection = locator_->ice_getCachedConnection();
   const bool is_connected = connection && own_ && replica_key_of(own_) == replica_key_of(registry) &&
                             own_->ice_getIdentity().name != registry_alias;
-  const auto here = is_connected ? locator_->ice_identity(registry->ice_getIdentity()) : nullptr;
+  auto here = is_connected ? locator_->ice_identity(registry->ice_getIdentity()) : nullptr;
   // Still prefer a secure endpoint, so that the password is not sent in clear text.
   const bool may_upgrade =
       here && !is_secure(connection->getEndpoint()) && std::ranges::any_of(registry->ice_getEndpoints(), is_secure);
