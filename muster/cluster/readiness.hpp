@@ -9,7 +9,8 @@
 namespace muster::cluster {
 
 /// Tracks the conditions that a process must meet before its node is ready. A condition stays met, even after a rejoin.
-/// So a later failure of the arbiter does not make all nodes unready together. Thread-safe.
+/// So a later failure of the arbiter does not make all nodes unready together. The exception is `no_shutdown`,
+/// which is lost for good when the program begins to shut down. Thread-safe.
 class readiness {
  public:
   enum class need : std::uint8_t { listings, arbiter, program, no_shutdown };
