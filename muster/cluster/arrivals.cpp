@@ -78,7 +78,7 @@ class arrivals::message final : public actor_kernel::undecoded_message {
     if (is_used_ || content_.find(actor_kernel::ask_path_prefix) == std::string::npos) return;
     const arrivals& owner = *to_->owner;
     // If the queue of dead letters is full, drop this one. Its ask then fails at the timeout.
-    if (owner.dead_bytes_->load(std::memory_order_relaxed) > owner.state_->arrived_bytes_max) return;
+    if (owner.dead_bytes_->load(std::memory_order_relaxed) > owner.state_->inbox.bytes_max()) return;
     counted_bytes counted{owner.dead_bytes_, content_.size()};
     auto release = [to = to_, content = std::string{content_}, counted = std::move(counted)] {
       const actor_kernel::decoding_scope scope{to->address.path};
@@ -120,7 +120,7 @@ class arrivals::message final : public actor_kernel::undecoded_message {
  private:
   void report(actor_kernel::endpoint& receiver, delivery_failure failure, const std::string& cause) const {
     if (!to_->link) {
-      (void)to_->owner->state_->tell(node_input::undelivered{
+      (void)to_->owner->state_->inbox.tell(node_input::undelivered{
           to_->old_peer, {to_->address.path, heading().incarnation}, std::string{to_->type.name}, failure});
       return;
     }

@@ -12,7 +12,8 @@ exchange::exchange(actor_system& system, const std::shared_ptr<node_state>& stat
     : system_{system},
       arrivals_{std::move(incoming)},
       owner_{std::move(served)},
-      paths_{system.kernel(), [state](const std::string& path) { (void)state->tell(node_input::recheck_path{path}); }},
+      paths_{system.kernel(),
+             [state](const std::string& path) { (void)state->inbox.tell(node_input::recheck_path{path}); }},
       links_{system, *state, owner_} {}
 
 void exchange::handle(context& self, const node_input::flush_link& input) {

@@ -41,6 +41,10 @@ struct frame_view {
 /// Splits a frame into its header and payload. Fails with `incompatible` for an unknown version or layer, and with
 /// `corrupt` for malformed input.
 [[nodiscard]] result<frame_view> decode_frame(byte_view frame);
+/// Whether the frame's header names this layer. It checks nothing else.
+[[nodiscard]] inline bool has_layer(byte_view frame, channel layer) noexcept {
+  return frame.size() > 1 && frame[1] == static_cast<std::uint8_t>(layer);
+}
 /// Whether the frame has a valid header and belongs to a link (see `link_version`).
 [[nodiscard]] bool is_link_frame(byte_view frame);
 

@@ -8,8 +8,11 @@
 
 #include "muster/actor/kernel_state.hpp"
 #include "muster/cluster/forwarder.hpp"
+#include "muster/cluster/frame.hpp"
 #include "muster/cluster/link_notices.hpp"
+#include "muster/cluster/node_names.hpp"
 #include "muster/cluster/path_messages.hpp"
+#include "muster/cluster/peer_link.hpp"
 #include "muster/cluster/request_heading.hpp"
 #include "muster/cluster/shape_notice.hpp"
 #include "muster/links/pace.hpp"
@@ -161,11 +164,11 @@ class batch_delivery {
     } else if (is_for_node(name)) {
       const node_state& state = incoming_.state();
       const std::size_t size = sizeof(node_input::link_message) + item.to.path.size() + item.content.size();
-      (void)state.tell(node_input::link_message{link_,
-                                                {{std::string{item.to.path}, item.to.incarnation},
-                                                 std::string{name},
-                                                 {item.content.begin(), item.content.end()}},
-                                                {state.arrived_bytes, size}});
+      (void)state.inbox.tell(node_input::link_message{link_,
+                                                      {{std::string{item.to.path}, item.to.incarnation},
+                                                       std::string{name},
+                                                       {item.content.begin(), item.content.end()}},
+                                                      state.inbox.reserve(size)});
     } else {
       return incoming_.decode_here(address_of(item.to), name, item.content);
     }
@@ -201,10 +204,22 @@ class batch_delivery {
 
 }  // namespace
 
-void receive_packet(const arrivals& incoming, const std::shared_ptr<peer_link>& link, const links::packet& arrived) {
+bool receive_packet(const arrivals& incoming, byte_view frame, std::string_view authenticated_name) {
+  const auto decoded = decode_frame(frame);
+  if (!decoded || decoded->header.layer != channel::actors) return false;
+  if (!allows_name(authenticated_name, decoded->header.name)) return false;
+  const auto link = incoming.state().link_to(std::string{decoded->header.name});
+  const auto content = link ? link->packet_in(frame) : std::nullopt;
+  if (!content) return false;
+  const auto packet = links::decode_packet(*content);
+  if (!packet) return false;
+  // If the node's actor is overloaded, drop the packet without acknowledging it. The sender then pauses, and resends
+  // it.
+  if (!incoming.state().inbox.has_room()) return true;
   batch_delivery delivery{incoming, link};
-  link->handle_packet(arrived,
+  link->handle_packet(*packet,
                       [&delivery](byte_view batch, const auto& buffer) { return delivery.deliver(batch, buffer); });
+  return true;
 }
 
 }  // namespace muster::cluster

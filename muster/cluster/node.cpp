@@ -9,6 +9,7 @@
 #include "muster/actor/kernel_state.hpp"
 #include "muster/base/duration_text.hpp"
 #include "muster/cluster/frame.hpp"
+#include "muster/cluster/frame_receiver.hpp"
 #include "muster/cluster/guests/gateway.hpp"
 #include "muster/cluster/guests/guest_actor.hpp"
 #include "muster/cluster/join_guard.hpp"
@@ -36,14 +37,14 @@ actor_node node::self() const { return members()->self; }
 bool node::is_guest() const { return state()->gateway == nullptr; }
 
 void node::follow(const gossip::shared_text& key) const {
-  (void)state()->tell(node_input::about_guests{guests::key_wanted{std::string{key.view()}}});
+  (void)state()->inbox.tell(node_input::about_guests{guests::key_wanted{std::string{key.view()}}});
 }
 
 std::future<std::vector<key_count>> node::keys(std::string prefix) const {
   const auto answer = std::make_shared<std::promise<std::vector<key_count>>>();
   auto future = answer->get_future();
   if (is_guest()) {
-    (void)state()->tell(node_input::about_guests{guests::keys_wanted{std::move(prefix), answer}});
+    (void)state()->inbox.tell(node_input::about_guests{guests::keys_wanted{std::move(prefix), answer}});
   } else {
     inspect([answer, prefix](const node_core& core) { answer->set_value(core.keys(prefix)); });
   }
@@ -57,16 +58,16 @@ std::shared_ptr<const member_snapshot> node::members() const {
 }
 
 void node::subscribe(actor_ref<member_news> subscriber) const {
-  (void)state()->tell(node_input::subscription{std::move(subscriber), /*is_wanted=*/true});
+  (void)state()->inbox.tell(node_input::subscription{std::move(subscriber), /*is_wanted=*/true});
 }
 
 void node::unsubscribe(const actor_ref<member_news>& subscriber) const {
-  (void)state()->tell(node_input::subscription{subscriber, /*is_wanted=*/false});
+  (void)state()->inbox.tell(node_input::subscription{subscriber, /*is_wanted=*/false});
 }
 
 void node::add_tenant(actor_ref<tenant_news> tenant, std::function<tenant_figures()> figures) const {
   if (figures) figure_sources_.with([&](auto& sources) { sources.push_back(std::move(figures)); });
-  (void)state()->tell(node_input::add_tenant{std::move(tenant)});
+  (void)state()->inbox.tell(node_input::add_tenant{std::move(tenant)});
 }
 
 std::string_view node::why_not_ready() const {
@@ -93,14 +94,14 @@ std::string node::join_obstacle() const {
 
 void node::set_ready() const {
   readiness().meet(readiness::need::program);
-  (void)state()->tell(node_input::wake_up{});
+  (void)state()->inbox.tell(node_input::wake_up{});
 }
 
 readiness& node::readiness() const { return *state()->readiness; }
 
 void node::leave(std::function<void()> when_left) const {
   state()->was_asked_to_leave = true;
-  state()->tell_with_callback<node_input::leave>(std::move(when_left));
+  state()->inbox.tell_with_callback<node_input::leave>(std::move(when_left));
 }
 
 namespace {
@@ -126,7 +127,7 @@ template <typename Input, typename Argument>
 std::future<void> tell_function(const node_state& state, std::function<void(Argument&)> callback) {
   auto promise = std::make_shared<std::promise<void>>();
   auto future = promise->get_future();
-  if (!state.tell(Input{with_promise(std::move(callback), promise)})) {
+  if (!state.inbox.tell(Input{with_promise(std::move(callback), promise)})) {
     promise->set_exception(std::make_exception_ptr(refused{{errc::unavailable, "this node has left its cluster"}}));
   }
   return future;
@@ -139,7 +140,7 @@ std::future<void> node::post(std::function<void(registrations&)> callback) const
 }
 
 void node::change(std::function<void(registrations&)> callback) const {
-  (void)state()->tell(node_input::change_registrations{std::move(callback)});
+  (void)state()->inbox.tell(node_input::change_registrations{std::move(callback)});
 }
 
 std::future<void> node::inspect(std::function<void(const node_core&)> callback) const {
@@ -174,7 +175,7 @@ result<void> node::set_gossip_interval(any_duration wanted) const {
   new_options.gossip_interval = interval;
   if (auto valid = new_options.check(); !valid) return valid;
   state()->gossip_interval.store(interval.count(), std::memory_order_relaxed);
-  (void)state()->tell(node_input::gossip_interval{interval});
+  (void)state()->inbox.tell(node_input::gossip_interval{interval});
   return {};
 }
 
@@ -234,7 +235,12 @@ result<std::shared_ptr<node>> start_node(actor_system& system, options options, 
   state->configure(system, options, dependencies.codecs);
   state->join_guard = dependencies.join_guard;
   if (state->join_guard) state->join_guard->begin_joining(options.membership.join_retry_min, system.now());
-  if (options.guest) return guests::start_guest(system, std::move(options), dependencies, state, *incoming);
+  if (options.guest) {
+    auto started = guests::start_guest(system, std::move(options), dependencies, state, *incoming);
+    if (!started) return fail(std::move(started).error());
+    system.set_route(std::make_shared<route>(state));
+    return std::make_shared<node>(state);
+  }
   state->shared_transport = state->transport = dependencies.over;
   state->gateway = std::make_shared<guests::gateway>(system, options, state);
   auto address = dependencies.over->start(std::make_shared<frame_receiver>(state, *incoming));
@@ -272,10 +278,10 @@ result<std::shared_ptr<node>> start_node(actor_system& system, options options, 
     system.set_node(previous_identity);
     return fail(std::move(spawned).error());
   }
-  state->actor.with([&](auto& ref) { ref = *spawned; });
+  state->inbox.open(*spawned);
   // Wake the actor, so that it checks its readiness and handles the membership frames and connection events that
   // arrived before it existed.
-  (void)state->tell(node_input::wake_up{});
+  (void)state->inbox.tell(node_input::wake_up{});
   system.set_route(std::make_shared<route>(state));
   std::shared_ptr<node> handle = ended_node ? ended_node->handle.lock() : nullptr;
   if (handle) {
@@ -285,7 +291,7 @@ result<std::shared_ptr<node>> start_node(actor_system& system, options options, 
   }
   state->handle = handle;
   if (ended_node) {
-    (void)state->tell(node_input::adopt_listeners{});
+    (void)state->inbox.tell(node_input::adopt_listeners{});
     ended_node->transport = nullptr;  // release the old transport, which may own threads
   }
   if (options.rejoin) {

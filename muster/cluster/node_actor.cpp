@@ -37,7 +37,7 @@ node_actor::node_actor(std::reference_wrapper<actor_system> system, std::shared_
       arbiter_{std::move(parts.arbiter)},
       tenant_group_{*core_, system_.kernel()->executor(), std::move(parts.arbitration),
                     [shared_state = state_](const std::string& path) {
-                      (void)shared_state->tell(node_input::lease_requested{path});
+                      (void)shared_state->inbox.tell(node_input::lease_requested{path});
                     }},
       exchange_{
           system_,
@@ -118,7 +118,7 @@ void node_actor::on_stop(context& self) {
     core_->handle_abort(fmt::format("the actor {} has failed or was stopped", node_path), self.now());
   }
   apply_effects(self, core_->poll_ready(self.now()));
-  state_->actor.with([](auto& ref) { ref = {}; });
+  state_->inbox.close();
   exchange_.links().end();
   std::ranges::move(new_observers_, std::back_inserter(observers_));
   // Keep all listeners for the next join, including those in `inherited_` that this node has not adopted yet.
@@ -144,8 +144,8 @@ void node_actor::consult_join_guard(context& self) {
 
 void node_actor::handle_urgent(context& self) {
   const bool is_due = timer_deadline_ <= self.now();
-  if (!is_due && !state_->has_urgent.load(std::memory_order_acquire)) return;
-  for (const node_input::urgent& input : state_->take_urgent()) {
+  if (!is_due && !state_->inbox.has_urgent()) return;
+  for (const node_input::urgent& input : state_->inbox.take_urgent()) {
     std::visit([&](const auto& item) { handle(self, item); }, input);
   }
   if (is_due) handle_timer(self);
@@ -329,7 +329,8 @@ void node_actor::handle(context& self, node_input::leave& input) {
   if (input.when_left) leave_callbacks_.push_back(std::move(input.when_left));
   node_input::drain drain{[kernel = system_.kernel(), times = system_.kernel()->stop_times(), state = state_] {
     actor_kernel::settle(kernel, times, actor_kernel::placed_actors::left_out, [state] {
-      state->tell_with_callback<node_input::finish_sending>([state] { (void)state->tell(node_input::settled{}); });
+      state->inbox.tell_with_callback<node_input::finish_sending>(
+          [state] { (void)state->inbox.tell(node_input::settled{}); });
     });
   }};
   handle(self, drain);
@@ -509,11 +510,11 @@ void node_actor::report_lost(const lost_message& message) const {
 
 void node_actor::report_dropped_frames(context& self) {
   constexpr std::chrono::seconds report_interval{10};
-  if (state_->counts.dropped_frames.load(std::memory_order_relaxed) == 0 || self.now() < next_drop_report_) return;
+  if (state_->inbox.dropped_frames() == 0 || self.now() < next_drop_report_) return;
   next_drop_report_ = self.now() + report_interval;
   self.write(event{severity::warning, "frames_dropped"}
                  .with("node", core_->self().name)
-                 .with("count", state_->counts.dropped_frames.exchange(0, std::memory_order_relaxed))
+                 .with("count", state_->inbox.take_dropped_frames())
                  .with("message",
                        "incoming frames were dropped because the receive queue was full; send less to this node, or "
                        "give it more CPUs"));

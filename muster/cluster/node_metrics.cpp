@@ -90,7 +90,7 @@ std::string node::metrics() const {
   }
   out.begin("queued_bytes", "The size of the messages that wait to be sent, and of the frames that wait to be read.")
       .sample(R"(direction="out")", outgoing_bytes)
-      .sample(R"(direction="in")", current->arrived_bytes->load(std::memory_order_relaxed));
+      .sample(R"(direction="in")", current->inbox.mailbox_bytes());
 
   std::vector<tenant_figures> tenants;
   for (const auto& source : figure_sources_.with([](const auto& sources) { return sources; })) {

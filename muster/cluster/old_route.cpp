@@ -40,7 +40,7 @@ peer_link::outcome send(const node_state& state, const std::shared_ptr<peer_link
       !has_room_in_transport(state, *link, queue.reserved_bytes.load())) {
     return peer_link::outcome::full;
   }
-  return state.tell(std::move(input)) ? peer_link::outcome::accepted : peer_link::outcome::unreachable;
+  return state.inbox.tell(std::move(input)) ? peer_link::outcome::accepted : peer_link::outcome::unreachable;
 }
 
 }  // namespace muster::cluster::old_route

@@ -22,7 +22,7 @@ rejoiner::rejoiner(std::reference_wrapper<actor_system> system, std::shared_ptr<
 }
 
 void rejoiner::on_start(context& self) {
-  if (const auto node_actor = state_->actor.with([](const auto& ref) { return ref; })) {
+  if (const auto node_actor = state_->inbox.actor()) {
     self.watch(node_actor, false);
   } else {
     self.self().tell(false);

@@ -46,7 +46,7 @@ std::shared_ptr<relay> gateway::start() {
         {.name = fmt::format("cluster/gateway-{}", system_.kernel()->next_unique_number()), .is_brief = true},
         std::ref(system_), options_, members->self, member, ways, *incoming);
     if (!spawned) return nullptr;
-    links->actor.with([&](auto& ref) { ref = *spawned; });
+    links->inbox.open(*spawned);
     return locked.running = std::move(ways);
   });
 }
@@ -55,7 +55,7 @@ void gateway::stop() {
   const auto ways = shared_.with([](shared& locked) { return std::exchange(locked.running, nullptr); });
   if (!ways) return;
   ways->dismiss_all("the member has left its cluster");
-  if (const auto keeper = ways->links()->actor.with([](auto& ref) { return std::exchange(ref, {}); })) {
+  if (const auto keeper = ways->links()->inbox.close()) {
     system_.stop(keeper);
   }
 }
@@ -90,7 +90,7 @@ std::shared_ptr<peer_link> gateway::link_to(const actor_node& guest) {
 
 bool gateway::tell(node_message&& message) const {
   const auto ways = running();
-  return ways && ways->links()->tell(std::move(message));
+  return ways && ways->links()->inbox.tell(std::move(message));
 }
 
 void gateway::handle_effects(const node_core& core, const ready& effects) {
@@ -107,7 +107,7 @@ void gateway::handle_effects(const node_core& core, const ready& effects) {
 
 void gateway::finish_sending(std::function<void()> on_done) const {
   const auto ways = running();
-  ways ? ways->links()->tell_with_callback<node_input::finish_sending>(std::move(on_done)) : on_done();
+  ways ? ways->links()->inbox.tell_with_callback<node_input::finish_sending>(std::move(on_done)) : on_done();
 }
 
 bool gateway::has_callers() const {

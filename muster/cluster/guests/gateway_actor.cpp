@@ -83,9 +83,9 @@ void gateway_actor::handle_input(context& /*self*/, node_message& message) {
 
 void gateway_actor::handle_traffic(const link_traffic& traffic) {
   if (!is_leaving() || (traffic.received == 0 && !traffic.is_receiving)) return;
-  member_->tell(node_input::about_guests{late_traffic{{.is_receiving = traffic.is_receiving,
-                                                       .has_received_tell = traffic.has_received_tell,
-                                                       .has_received_request = traffic.has_received_request}}});
+  member_->inbox.tell(node_input::about_guests{late_traffic{{.is_receiving = traffic.is_receiving,
+                                                             .has_received_tell = traffic.has_received_tell,
+                                                             .has_received_request = traffic.has_received_request}}});
 }
 
 instant gateway_actor::advance(context& self) {
@@ -120,7 +120,7 @@ void gateway_actor::handle_notice(context& self, const actor_node& peer, notice&
   if (known.keys.size() > followed_keys_max) {
     return relay_->dismiss(peer.name, "this guest follows more receptionist keys than the member allows");
   }
-  member_->tell(node_input::inspect{
+  member_->inbox.tell(node_input::inspect{
       [to = self.self(), found = looked_up{peer.name, known.visit, *asked, {}}](const node_core& core) mutable {
         if (core.view() == view_state::complete) found.answer = look_up(core, found.asked);
         to.tell(node_input::about_guests{std::move(found)});

@@ -103,7 +103,8 @@ class guest_actor final : public tunnel_actor {
     leave_callbacks_.push_back(std::move(when_left));
     const auto& kernel = system_.kernel();
     actor_kernel::settle(kernel, kernel->stop_times(), actor_kernel::placed_actors::left_out, [state = state_] {
-      state->tell_with_callback<node_input::finish_sending>([state] { state->tell(node_input::settled{}); });
+      state->inbox.tell_with_callback<node_input::finish_sending>(
+          [state] { state->inbox.tell(node_input::settled{}); });
     });
   }
 
@@ -213,9 +214,8 @@ class guest_actor final : public tunnel_actor {
 
 }  // namespace
 
-result<std::shared_ptr<node>> start_guest(actor_system& system, options settings, const attachment& dependencies,
-                                          const std::shared_ptr<node_state>& state,
-                                          const std::shared_ptr<const arrivals>& incoming) {
+result<void> start_guest(actor_system& system, options settings, const attachment& dependencies,
+                         const std::shared_ptr<node_state>& state, const std::shared_ptr<const arrivals>& incoming) {
   if (settings.seeds.empty()) return fail(errc::invalid_argument, "a guest needs a seed; set --seed (cluster.seeds)");
   prng random{dependencies.seed};
   constexpr std::uint64_t suffix_count = std::uint64_t{1} << 48U;
@@ -248,9 +248,8 @@ result<std::shared_ptr<node>> start_guest(actor_system& system, options settings
     system.set_node(previous_identity);
     return fail(spawned.error());
   }
-  state->actor.with([&](auto& ref) { ref = *spawned; });
-  system.set_route(std::make_shared<route>(state));
-  return std::make_shared<node>(state);
+  state->inbox.open(*spawned);
+  return {};
 }
 
 }  // namespace muster::cluster::guests

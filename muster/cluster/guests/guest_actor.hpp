@@ -9,9 +9,8 @@ namespace muster::cluster::guests {
 
 /// Starts the actor /system/cluster/node of a guest. It accepts the same messages as a member's `node_actor`, so
 /// `node`, `route` and the receptionist work with both.
-[[nodiscard]] result<std::shared_ptr<node>> start_guest(actor_system& system, options settings,
-                                                        const attachment& dependencies,
-                                                        const std::shared_ptr<node_state>& state,
-                                                        const std::shared_ptr<const arrivals>& incoming);
+[[nodiscard]] result<void> start_guest(actor_system& system, options settings, const attachment& dependencies,
+                                       const std::shared_ptr<node_state>& state,
+                                       const std::shared_ptr<const arrivals>& incoming);
 
 }  // namespace muster::cluster::guests

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "muster/cluster/guests/wire.hpp"
+#include "muster/cluster/link_arrivals.hpp"
 #include "muster/cluster/node_names.hpp"
-#include "muster/cluster/route.hpp"
 
 namespace muster::cluster::guests {
 
@@ -16,7 +16,7 @@ namespace muster::cluster::guests {
 class line_reader final : public transport_receiver {
  public:
   line_reader(std::string guest, std::shared_ptr<node_state> state, std::shared_ptr<const arrivals> incoming)
-      : guest_{std::move(guest)}, state_{std::move(state)}, packets_{state_, std::move(incoming)} {}
+      : guest_{std::move(guest)}, state_{std::move(state)}, arrivals_{std::move(incoming)} {}
 
   /// Whether a packet has come since the last call.
   [[nodiscard]] bool take_traffic() noexcept { return has_traffic_.exchange(false, std::memory_order_relaxed); }
@@ -35,7 +35,7 @@ class line_reader final : public transport_receiver {
       tell(sought{std::string{content.member}});
     } else {
       has_traffic_.store(true, std::memory_order_relaxed);
-      (void)packets_.handle_packet(content.body, /*authenticated_name=*/{});
+      (void)receive_packet(*arrivals_, content.body, /*authenticated_name=*/{});
     }
   }
   void handle_line_ended(std::string_view line, std::string_view reason) override {
@@ -48,11 +48,11 @@ class line_reader final : public transport_receiver {
   void handle_frame(bytes /*frame*/, std::string_view /*authenticated_name*/) override {}
 
  private:
-  void tell(any_input content) const { state_->tell(node_input::about_guests{std::move(content)}); }
+  void tell(any_input content) const { state_->inbox.tell(node_input::about_guests{std::move(content)}); }
 
   const std::string guest_;
   const std::shared_ptr<node_state> state_;
-  const frame_receiver packets_;
+  const std::shared_ptr<const arrivals> arrivals_;
   std::atomic<bool> has_traffic_{false};
 };
 

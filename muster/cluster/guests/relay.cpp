@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "muster/cluster/guests/refusals.hpp"
+#include "muster/cluster/link_arrivals.hpp"
 #include "muster/cluster/link_keeper.hpp"
 #include "muster/cluster/node_names.hpp"
 
@@ -24,7 +25,7 @@ relay::relay(const actor_system& system, options settings, actor_node self, std:
       self_{std::move(self)},
       member_{std::move(member)},
       links_{std::move(links)},
-      packets_{links_, std::move(incoming)} {}
+      arrivals_{std::move(incoming)} {}
 
 // --- guests' connections ---
 
@@ -55,7 +56,7 @@ void relay::handle_from_guest(const std::string& line, const received_signal& re
   } else if (const auto link = member_->link_to(std::string{content.member})) {
     const peer_release release = link->release();
     if (release == peer_release::unknown) {
-      member_->tell(node_input::about_guests{release_wanted{link->settings().peer}});
+      member_->inbox.tell(node_input::about_guests{release_wanted{link->settings().peer}});
     }
     if (release != peer_release::old) write(link->settings().address, content);
   }
@@ -153,17 +154,17 @@ void relay::take(const signal& content, contact::stage way, const std::string& a
   });
   const auto link = former_way != contact::stage::left ? links_->link_to(guest) : nullptr;
   if (!link) return;
-  if (leaves) links_->tell(node_input::about_guests{guest_left{guest}});
+  if (leaves) links_->inbox.tell(node_input::about_guests{guest_left{guest}});
   if (link->packet_in(content.body)) {
-    (void)packets_.handle_packet(content.body, /*authenticated_name=*/{});
+    (void)receive_packet(*arrivals_, content.body, /*authenticated_name=*/{});
   } else if (former_way == contact::stage::sought) {
-    links_->tell(node_input::flush_link{link});
+    links_->inbox.tell(node_input::flush_link{link});
   }
 }
 
 relay::contact* relay::add_contact(tables& locked, const actor_node& guest) const {
   if (const auto found = locked.contacts.find(guest.name); found != locked.contacts.end()) return &found->second;
-  auto keeper = links_->actor.with([](const auto& ref) { return ref; });
+  auto keeper = links_->inbox.actor();
   if (!keeper || locked.contacts.size() >= contacts_max) return nullptr;
   links_->links.with([&](node_state::link_map& links) {
     links.try_emplace(guest.name, make_link(options_, *links_, std::move(keeper), self_, {guest, guest.name},

@@ -7,9 +7,9 @@
 #include <string_view>
 #include <vector>
 
+#include "muster/cluster/arrivals.hpp"
 #include "muster/cluster/guests/quota.hpp"
 #include "muster/cluster/guests/wire.hpp"
-#include "muster/cluster/route.hpp"
 
 namespace muster::cluster::guests {
 
@@ -86,7 +86,7 @@ class relay {
   const actor_node self_;
   const std::shared_ptr<node_state> member_;
   const std::shared_ptr<node_state> links_;
-  const frame_receiver packets_;
+  const std::shared_ptr<const arrivals> arrivals_;
   actor_kernel::guarded<tables> tables_;  // never send while holding this lock
   // The size of the unhandled messages of all guests together.
   const std::shared_ptr<quota::counter> backlog_bytes_{std::make_shared<quota::counter>(0)};

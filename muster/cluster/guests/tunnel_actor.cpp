@@ -48,7 +48,7 @@ tunnel_actor::tunnel_actor(actor_system& system, options settings, actor_node se
                      }}} {}
 
 void tunnel_actor::on_start(context& self) {
-  state_->actor.with([&](auto& ref) { ref = self.self(); });
+  state_->inbox.open(self.self());
   state_->transport = std::make_shared<tunnel>(*this);
   exchange_.links().start(self.self());
   on_drained(self);
@@ -93,7 +93,7 @@ void tunnel_actor::on_drained(context& self) {
 }
 
 void tunnel_actor::on_stop(context& self) {
-  state_->actor.with([](auto& ref) { ref = {}; });
+  state_->inbox.close();
   const auto links = state_->links.with([](const auto& all) { return all; });
   exchange_.links().end();
   for (const auto& [name, link] : links) forget(link->settings().peer);
