@@ -5,7 +5,7 @@ set(MUSTER_FORWARDING_DIR ${PROJECT_BINARY_DIR}/forwarding)
 set(MUSTER_RELEASED_HEADERS_FILE ${PROJECT_SOURCE_DIR}/tests/released/0.8.0/headers.txt)
 
 # Each row has the start of released paths below muster/, and what it has become. They apply in this order, so a path of
-# an early release moves several times.
+# an early release moves several times. A header that has only moved into a subdirectory needs no row.
 set(moves
     "runtime/property_reader|config/property_reader"
     "os/base/|os/"
@@ -18,23 +18,12 @@ set(moves
     "(metrics|registry|ice/locate|ice/admin|ice/replicas|ice/nodes)/|grid/\\1/"
     "grid/(descriptor|transfer)/|grid/catalog/\\1/"
     "grid/replication/position|grid/lineage/position"
-    "grid/replication/(discovery|framing|message_codec|messages)[.]|grid/replication/protocol/\\1."
-    "grid/replication/(shared_bytes|strangers)[.]|grid/replication/protocol/\\1."
-    "grid/replication/(change_log|checksum|diverged_tail|durable_meta)[.]|grid/replication/journal/\\1."
-    "grid/replication/(journal)[.]|grid/replication/journal/\\1."
-    "grid/replication/(leader|log_shipper|proposals|roll_call)[.]|grid/replication/master/\\1."
-    "grid/replication/(slave_session|snapshot_sender)[.]|grid/replication/master/\\1."
-    "grid/replication/(follower|referral|snapshot_receiver)[.]|grid/replication/slave/\\1."
-    "grid/replication/(arbitration|grid_record|in_sync_set|master_sighting)[.]|grid/replication/failover/\\1."
-    "grid/replication/(record_watch|succession|takeover_checks)[.]|grid/replication/failover/\\1."
-    "grid/replication/(history_checks|starter)[.]|grid/replication/startup/\\1."
-    "grid/replication/(startup|failover)/(emptiness_check|history_checks|takeover_checks)|grid/replication/checks/\\2"
-    "grid/replication/(protocol/discovery|shared_state)|grid/replication/common/discovery"
-    "grid/replication/failover/grid_record|grid/replication/protocol/grid_record"
-    "grid/replication/failover/in_sync_set|grid/replication/master/in_sync_set"
-    "grid/replication/failover/master_sighting|grid/replication/failover/partition_detector"
-    "grid/replication/master/roll_call|grid/replication/master/leadership_check"
-    "grid/replication/(failover/arbitration|failover/succession|startup/starter|role_machine)|grid/replication/replica"
+    "grid/replication/(protocol/discovery|shared_state)|grid/replication/discovery"
+    "grid/replication/(startup|failover)/(emptiness_check|history_checks|takeover_checks)|grid/replication/\\2"
+    "grid/replication/failover/(grid_record|in_sync_set)|grid/replication/\\1"
+    "grid/replication/(failover/)?master_sighting|grid/replication/partition_detector"
+    "grid/replication/(master/)?roll_call|grid/replication/leadership_check"
+    "grid/replication/(failover/|startup/)?(arbitration|succession|starter|role_machine)|grid/replication/replica"
     "grid/store/|grid/replication/store/"
     "grid/http/dns_server|grid/front_end/dns/server/dns_server"
     "grid/(settings|metrics|http)/|grid/daemon/\\1/"
@@ -55,7 +44,10 @@ set(moves
     "grid/(api|consul)/|grid/front_end/\\1/"
     "grid/audit/|grid/front_end/"
     "grid/agent_runtime/|grid/agent/"
-    "grid/plugins/|grid/ice/plugins/")
+    "grid/plugins/|grid/ice/plugins/"
+    "actor/activities|actor/cell"
+    "cluster/guests/wire|cluster/guest_signals"
+    "cluster/guests/(inputs|quota)|cluster/guest_\\1")
 
 # Generates a header for each released path that has moved. It includes today's.
 file(STRINGS ${MUSTER_RELEASED_HEADERS_FILE} released_headers)
@@ -68,6 +60,14 @@ foreach(released IN LISTS released_headers)
     string(REGEX MATCH "^(.*)\\|([^|]*)$" move "${move}")
     string(REGEX REPLACE "^muster/${CMAKE_MATCH_1}" "muster/${CMAKE_MATCH_2}" header ${header})
   endforeach()
+  if(NOT EXISTS ${PROJECT_SOURCE_DIR}/${header})
+    cmake_path(GET header PARENT_PATH directory)
+    cmake_path(GET header FILENAME name)
+    file(GLOB found RELATIVE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/${directory}/*/${name})
+    if(found)
+      set(header ${found})
+    endif()
+  endif()
   # A generated header, such as that of a Slice file, is not in the source tree but has not moved.
   if(NOT header STREQUAL released)
     file(CONFIGURE OUTPUT ${MUSTER_FORWARDING_DIR}/${released} CONTENT "#pragma once\n#include \"${header}\"\n")

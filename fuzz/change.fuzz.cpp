@@ -13,8 +13,8 @@
 #include "muster/grid/catalog/change.hpp"
 #include "muster/grid/catalog/loader.hpp"
 #include "muster/grid/catalog/row_cursor.hpp"
-#include "muster/grid/registry/backup.hpp"
-#include "muster/grid/registry/catalog_machine.hpp"
+#include "muster/grid/registry/replica/backup.hpp"
+#include "muster/grid/registry/replica/catalog_machine.hpp"
 
 namespace fuzz_change {
 namespace {

@@ -13,7 +13,7 @@
 #include "fuzz/target.hpp"
 #include "muster/base/invariant.hpp"
 #include "muster/base/prng.hpp"
-#include "muster/cluster/node_core.hpp"
+#include "muster/cluster/core/node_core.hpp"
 #include "muster/membership/message_codec.hpp"
 
 namespace fuzz_cluster_member {

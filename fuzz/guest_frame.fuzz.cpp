@@ -3,10 +3,10 @@
 
 #include "fuzz/target.hpp"
 #include "muster/base/invariant.hpp"
-#include "muster/cluster/guests/wire.hpp"
-#include "muster/cluster/missing_answer.hpp"
 #include "muster/cluster/shape.hpp"
-#include "muster/cluster/shape_notice.hpp"
+#include "muster/cluster/wire/guest_signals.hpp"
+#include "muster/cluster/wire/missing_answer.hpp"
+#include "muster/cluster/wire/shape_notice.hpp"
 
 namespace fuzz_guest_frame {
 namespace {

@@ -7,7 +7,7 @@
 #include "fuzz/target.hpp"
 #include "muster/base/invariant.hpp"
 #include "muster/grid/node/protocol/message_codec.hpp"
-#include "muster/grid/registry/replica_report.hpp"
+#include "muster/grid/registry/state/replica_report.hpp"
 
 namespace fuzz_node_message {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "fuzz/target.hpp"
 #include "muster/base/invariant.hpp"
-#include "muster/cluster/arbitration.hpp"
+#include "muster/cluster/lease/arbitration.hpp"
 
 namespace fuzz_roster {
 namespace {

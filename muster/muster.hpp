@@ -79,9 +79,9 @@
 #include <fmt/format.h>
 
 #include "muster/actor/actor_system.hpp"
-#include "muster/actor/ask.hpp"
 #include "muster/actor/conflated_ref.hpp"
 #include "muster/actor/coroutine.hpp"
+#include "muster/actor/kernel/ask.hpp"
 #include "muster/actor/room.hpp"
 #include "muster/actor/trace.hpp"
 #include "muster/cluster/node.hpp"

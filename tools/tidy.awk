@@ -20,11 +20,13 @@ function library_of(path) {
 }
 
 # The name under which the lists below know a folder: "os" for those with input and output, "ice" for those with Ice's
-# connections, "ice_and_os" for those with both, and otherwise the last part of its path.
+# connections, "ice_and_os" for those with both, "registry" for the registry's other layers, and otherwise the last part
+# of its path.
 function kind_of(path) {
     if (path in input_and_output) return "os"
     if (path == "grid/local_locator" || path == "grid/ice/move") return "ice_and_os"
     if (path ~ /^(grid\/)?ice(\/|$)/ && path != "grid/ice/plugins") return "ice"
+    if (path ~ /^grid\/registry\//) return "registry"
     sub(/.*\//, "", path)
     return path
 }
@@ -46,7 +48,7 @@ BEGIN {
     add_words("os ice runtime metrics plugins ice_and_os apps bench fuzz tests", lock_folders)
     add_words("ice plugins ice_and_os apps bench fuzz tests", runtime_folders)
     # These folders may include Ice's headers, mostly because the registry's data types are generated from Slice.
-    add_words("descriptor xml catalog transfer locator session deployment observation services registry api sim ice plugins ice_and_os apps bench fuzz tests message", slice_folders)
+    add_words("descriptor xml catalog transfer locator deployment observation services registry api sim ice plugins ice_and_os apps bench fuzz tests message", slice_folders)
     add_words("metrics os apps bench fuzz tests", metric_folders)
     add_words("os ice apps bench fuzz tests", crypto_folders)
 }

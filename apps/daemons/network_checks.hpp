@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "muster/actor/guarded.hpp"
+#include "muster/actor/kernel/guarded.hpp"
 #include "muster/base/event.hpp"
 #include "muster/config/property_map.hpp"
 #include "muster/os/name_resolver.hpp"

@@ -2,7 +2,7 @@
 
 #include "muster/grid/catalog/loader.hpp"
 #include "muster/grid/node/processes/state_file.hpp"
-#include "muster/grid/registry/replication_options.hpp"
+#include "muster/grid/registry/replica/replication_options.hpp"
 #include "muster/grid/replication/store/backup_folder.hpp"
 #include "muster/grid/replication/store/copied_database.hpp"
 #include "muster/grid/replication/store/damaged_database.hpp"

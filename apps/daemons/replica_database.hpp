@@ -5,8 +5,8 @@
 #include "muster/base/event.hpp"
 #include "muster/base/result.hpp"
 #include "muster/grid/daemon/settings/registry_settings.hpp"
-#include "muster/grid/registry/backup.hpp"
-#include "muster/grid/registry/kept_file.hpp"
+#include "muster/grid/registry/replica/backup.hpp"
+#include "muster/grid/registry/state/kept_file.hpp"
 #include "muster/grid/replication/store/lmdb_store.hpp"
 
 namespace muster::apps {

@@ -5,7 +5,7 @@
 
 #include "muster/base/event.hpp"
 #include "muster/grid/daemon/http/http_health.hpp"
-#include "muster/grid/registry/published_state.hpp"
+#include "muster/grid/registry/state/published_state.hpp"
 #include "muster/os/strand.hpp"
 
 namespace muster::apps {

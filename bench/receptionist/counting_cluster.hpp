@@ -10,8 +10,8 @@
 #include "bench/interleaved.hpp"
 #include "bench/receptionist/muster_node.hpp"
 #include "bench/receptionist/sides.hpp"
+#include "muster/cluster/core/node_core.hpp"
 #include "muster/cluster/node.hpp"
-#include "muster/cluster/node_core.hpp"
 
 namespace muster::bench {
 

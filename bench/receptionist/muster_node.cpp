@@ -5,7 +5,7 @@
 #include <mutex>
 
 #include "bench/tls.hpp"
-#include "muster/cluster/node_core.hpp"
+#include "muster/cluster/core/node_core.hpp"
 #include "muster/muster.hpp"
 
 namespace muster::bench {

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "muster/actor/actor_ref.hpp"
-#include "muster/actor/ask.hpp"
-#include "muster/actor/cell.hpp"
+#include "muster/actor/kernel/ask.hpp"
+#include "muster/actor/kernel/cell.hpp"
 #include "muster/actor/request.hpp"
 #include "muster/actor/spawning.hpp"
 #include "muster/base/any_duration.hpp"
@@ -222,4 +222,4 @@ concept actor_class = requires {
 
 }  // namespace muster
 
-#include "muster/actor/typed_cell.hpp"  // IWYU pragma: export
+#include "muster/actor/kernel/typed_cell.hpp"  // IWYU pragma: export

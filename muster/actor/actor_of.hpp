@@ -8,7 +8,7 @@
 #include <variant>
 
 #include "muster/actor/actor.hpp"
-#include "muster/actor/handler.hpp"
+#include "muster/actor/kernel/handler.hpp"
 
 namespace muster {
 namespace actor_kernel {

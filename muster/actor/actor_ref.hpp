@@ -10,7 +10,7 @@
 #include <utility>
 #include <variant>
 
-#include "muster/actor/endpoint.hpp"
+#include "muster/actor/kernel/endpoint.hpp"
 #include "muster/actor/trace.hpp"
 #include "muster/base/invariant.hpp"
 

@@ -1,7 +1,7 @@
 #include "muster/actor/actor_system.hpp"
 
-#include "muster/actor/kernel_state.hpp"
-#include "muster/actor/undecoded_message.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
+#include "muster/actor/kernel/undecoded_message.hpp"
 
 #include <utility>
 #include <variant>

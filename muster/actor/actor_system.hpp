@@ -10,11 +10,11 @@
 #include <utility>
 
 #include "muster/actor/actor.hpp"
-#include "muster/actor/callback_answer.hpp"
 #include "muster/actor/dead_letters.hpp"
 #include "muster/actor/executor.hpp"
+#include "muster/actor/kernel/callback_answer.hpp"
+#include "muster/actor/kernel/stopped_endpoint.hpp"
 #include "muster/actor/remote.hpp"
-#include "muster/actor/stopped_endpoint.hpp"
 #include "muster/actor/trace_hooks.hpp"
 #include "muster/base/build_flags.hpp"
 #include "muster/base/event.hpp"

@@ -4,8 +4,8 @@
 #include <type_traits>
 #include <utility>
 
+#include "muster/actor/kernel/work_state.hpp"
 #include "muster/actor/spawn_options.hpp"
-#include "muster/actor/work_state.hpp"
 
 /// 1 if this compiler supports `co_await self.ask(...)`. It is 0 for g++ 12, which would destroy the members of
 /// temporaries in such a statement twice.

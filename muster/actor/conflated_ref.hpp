@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "muster/actor/actor_ref.hpp"
-#include "muster/actor/mailbox.hpp"
+#include "muster/actor/kernel/mailbox.hpp"
 
 namespace muster {
 

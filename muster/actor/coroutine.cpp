@@ -3,8 +3,8 @@
 #include <exception>
 #include <variant>
 
-#include "muster/actor/kernel_state.hpp"
-#include "muster/actor/turn_watch.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
+#include "muster/actor/kernel/turn_watch.hpp"
 
 namespace muster::actor_kernel {
 namespace {

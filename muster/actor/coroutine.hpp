@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "muster/actor/actor.hpp"
-#include "muster/actor/awaitable.hpp"     // IWYU pragma: export
-#include "muster/actor/promise.hpp"       // IWYU pragma: export
-#include "muster/actor/user_promise.hpp"  // IWYU pragma: export
+#include "muster/actor/awaitable.hpp"       // IWYU pragma: export
+#include "muster/actor/kernel/promise.hpp"  // IWYU pragma: export
+#include "muster/actor/user_promise.hpp"    // IWYU pragma: export
 #include "muster/base/task.hpp"
 
 namespace muster {

@@ -1,5 +1,5 @@
 #include "muster/actor/dead_letters.hpp"
-#include "muster/actor/timer_key.hpp"
+#include "muster/actor/kernel/timer_key.hpp"
 
 #include <algorithm>
 #include <numeric>

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "muster/actor/actor_ref.hpp"
-#include "muster/actor/guarded.hpp"
+#include "muster/actor/kernel/guarded.hpp"
 #include "muster/base/event.hpp"
 #include "muster/base/instant.hpp"
 

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "muster/actor/endpoint.hpp"
+#include "muster/actor/kernel/endpoint.hpp"
 #include "muster/base/instant.hpp"
 
 namespace muster::actor_kernel {

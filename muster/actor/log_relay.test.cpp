@@ -1,4 +1,4 @@
-#include "muster/actor/log_relay.hpp"
+#include "muster/actor/kernel/log_relay.hpp"
 
 #include <functional>
 #include <optional>

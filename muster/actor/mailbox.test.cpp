@@ -1,4 +1,4 @@
-#include "muster/actor/mailbox.hpp"
+#include "muster/actor/kernel/mailbox.hpp"
 
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>

@@ -4,7 +4,7 @@
 #include <array>
 #include <set>
 
-#include "muster/actor/guarded.hpp"
+#include "muster/actor/kernel/guarded.hpp"
 
 namespace muster::actor_kernel {
 namespace {

@@ -7,7 +7,7 @@
 #include <utility>
 #include <variant>
 
-#include "muster/actor/type_signature.hpp"
+#include "muster/actor/kernel/type_signature.hpp"
 
 namespace muster {
 

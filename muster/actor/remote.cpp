@@ -1,7 +1,7 @@
 #include "muster/actor/remote.hpp"
 
-#include "muster/actor/kernel_state.hpp"
-#include "muster/actor/undecoded_message.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
+#include "muster/actor/kernel/undecoded_message.hpp"
 
 namespace muster::actor_kernel {
 

@@ -8,7 +8,7 @@
 #include <variant>
 
 #include "muster/actor/actor_ref.hpp"
-#include "muster/actor/request_record.hpp"
+#include "muster/actor/kernel/request_record.hpp"
 #include "muster/base/deletion_reason.hpp"
 #include "muster/base/instant.hpp"
 

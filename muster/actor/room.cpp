@@ -2,7 +2,7 @@
 
 #include <atomic>
 
-#include "muster/actor/kernel_state.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
 
 namespace muster::actor_kernel {
 namespace {

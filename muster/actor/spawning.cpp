@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "muster/actor/kernel_state.hpp"
-#include "muster/actor/typed_cell.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
+#include "muster/actor/kernel/typed_cell.hpp"
 
 namespace muster::actor_kernel {
 namespace {

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "muster/actor/actor_ref.hpp"
-#include "muster/actor/cell.hpp"
+#include "muster/actor/kernel/cell.hpp"
 #include "muster/actor/spawn_options.hpp"
 #include "muster/base/result.hpp"
 

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "muster/actor/actor_system.hpp"
-#include "muster/actor/kernel_state.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
 #include "muster/base/event.hpp"
 #include "muster/base/invariant.hpp"
 #include "muster/base/prng.hpp"

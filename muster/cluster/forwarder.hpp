@@ -2,7 +2,7 @@
 
 #include <memory>
 
-#include "muster/actor/mailbox.hpp"
+#include "muster/actor/kernel/mailbox.hpp"
 
 namespace muster::cluster {
 

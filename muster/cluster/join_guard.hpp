@@ -4,7 +4,7 @@
 #include <map>
 #include <string>
 
-#include "muster/actor/guarded.hpp"
+#include "muster/actor/kernel/guarded.hpp"
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
 #include "muster/cluster/certificate_status.hpp"

@@ -3,9 +3,9 @@
 #include <future>
 
 #include "muster/actor/room.hpp"
-#include "muster/cluster/link_notices.hpp"
-#include "muster/cluster/peer_link.hpp"
+#include "muster/cluster/messaging/peer_link.hpp"
 #include "muster/cluster/test_cluster.hpp"
+#include "muster/cluster/wire/link_notices.hpp"
 
 namespace muster::cluster::testing {
 namespace {

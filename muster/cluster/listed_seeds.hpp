@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "muster/actor/guarded.hpp"
+#include "muster/actor/kernel/guarded.hpp"
 #include "muster/cluster/transport.hpp"
 
 namespace muster::cluster {

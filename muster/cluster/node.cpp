@@ -6,19 +6,19 @@
 #include <exception>
 #include <utility>
 
-#include "muster/actor/kernel_state.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
 #include "muster/base/duration_text.hpp"
-#include "muster/cluster/frame.hpp"
-#include "muster/cluster/frame_receiver.hpp"
+#include "muster/cluster/core/node_core.hpp"
+#include "muster/cluster/driver/frame_receiver.hpp"
+#include "muster/cluster/driver/node_actor.hpp"
+#include "muster/cluster/driver/rejoiner.hpp"
+#include "muster/cluster/driver/route.hpp"
 #include "muster/cluster/guests/gateway.hpp"
 #include "muster/cluster/guests/guest_actor.hpp"
 #include "muster/cluster/join_guard.hpp"
-#include "muster/cluster/node_actor.hpp"
-#include "muster/cluster/node_core.hpp"
-#include "muster/cluster/node_state.hpp"
-#include "muster/cluster/path_messages.hpp"
-#include "muster/cluster/rejoiner.hpp"
-#include "muster/cluster/route.hpp"
+#include "muster/cluster/messaging/node_state.hpp"
+#include "muster/cluster/wire/frame.hpp"
+#include "muster/cluster/wire/path_messages.hpp"
 
 namespace muster::cluster {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "muster/actor/actor_system.hpp"
-#include "muster/actor/guarded.hpp"
+#include "muster/actor/kernel/guarded.hpp"
 #include "muster/base/any_duration.hpp"
 #include "muster/base/arbiter.hpp"
 #include "muster/base/result.hpp"

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include "muster/actor/actor_address.hpp"
 #include "muster/base/duration_text.hpp"
-#include "muster/cluster/frame.hpp"
 #include "muster/cluster/node_names.hpp"
 #include "muster/cluster/roles.hpp"
+#include "muster/cluster/wire/frame.hpp"
 #include "muster/membership/message_codec.hpp"
 
 namespace muster::cluster {

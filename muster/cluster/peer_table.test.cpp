@@ -1,4 +1,4 @@
-#include "muster/cluster/peer_table.hpp"
+#include "muster/cluster/core/peer_table.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "muster/cluster/remote_actors.hpp"
+#include "muster/cluster/core/remote_actors.hpp"
 
 #include "muster/cluster/test_cluster.hpp"
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "muster/actor/lease.hpp"
+#include "muster/actor/kernel/lease.hpp"
 #include "muster/cluster/members.hpp"
 
 /// A *tenant* is a system actor that runs work which only one node may run at a time, such as a singleton. Each node

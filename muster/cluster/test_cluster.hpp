@@ -19,14 +19,14 @@
 
 #include "muster/actor/remote_ref.hpp"
 #include "muster/actor/test_system.hpp"
-#include "muster/cluster/frame.hpp"
+#include "muster/cluster/core/node_core.hpp"
 #include "muster/cluster/identity.hpp"
-#include "muster/cluster/inbound_codecs.hpp"
 #include "muster/cluster/node.hpp"
-#include "muster/cluster/node_core.hpp"
-#include "muster/cluster/path_messages.hpp"
 #include "muster/cluster/registrations.hpp"
 #include "muster/cluster/test_transport.hpp"
+#include "muster/cluster/wire/frame.hpp"
+#include "muster/cluster/wire/inbound_codecs.hpp"
+#include "muster/cluster/wire/path_messages.hpp"
 #include "muster/gossip/message_codec.hpp"
 
 namespace muster::cluster::testing {

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "muster/cluster/actor_messages.hpp"
-#include "muster/cluster/frame.hpp"
-#include "muster/cluster/ordered_inbox.hpp"
+#include "muster/cluster/core/ordered_inbox.hpp"
+#include "muster/cluster/wire/actor_messages.hpp"
+#include "muster/cluster/wire/frame.hpp"
 #include "tests/support/golden.hpp"
 
 namespace muster::cluster {

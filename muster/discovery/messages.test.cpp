@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "muster/actor/request.hpp"
-#include "muster/cluster/link_notices.hpp"
+#include "muster/cluster/wire/link_notices.hpp"
 #include "muster/message/test_content.hpp"
 #include "tests/support/golden.hpp"
 

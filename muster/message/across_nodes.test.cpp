@@ -13,8 +13,8 @@ class Ice::InputStream {};
 #include <memory>
 
 #include "muster/actor/test_system.hpp"
+#include "muster/cluster/core/node_core.hpp"
 #include "muster/cluster/node.hpp"
-#include "muster/cluster/node_core.hpp"
 #include "muster/cluster/test_transport.hpp"
 #include "muster/message/inbound.hpp"
 #include "muster/message/remote_actor.hpp"

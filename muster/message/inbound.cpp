@@ -5,8 +5,8 @@
 #include <map>
 #include <utility>
 
-#include "muster/actor/guarded.hpp"
-#include "muster/cluster/inbound_codecs.hpp"
+#include "muster/actor/kernel/guarded.hpp"
+#include "muster/cluster/wire/inbound_codecs.hpp"
 
 namespace muster::message {
 namespace {

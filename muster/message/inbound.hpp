@@ -7,7 +7,7 @@
 #include <variant>
 
 #include "muster/actor/actor_system.hpp"
-#include "muster/actor/undecoded_message.hpp"
+#include "muster/actor/kernel/undecoded_message.hpp"
 #include "muster/base/bytes.hpp"
 #include "muster/cluster/delivery_failure.hpp"
 #include "muster/message/ice_streams.hpp"

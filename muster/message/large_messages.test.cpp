@@ -12,7 +12,7 @@
 #include <new>
 
 #include "muster/actor/test_system.hpp"
-#include "muster/cluster/buffer_cache.hpp"
+#include "muster/cluster/messaging/buffer_cache.hpp"
 #include "muster/cluster/node.hpp"
 #include "muster/cluster/test_transport.hpp"
 #include "muster/message/inbound.hpp"

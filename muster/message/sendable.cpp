@@ -2,8 +2,8 @@
 
 #include <chrono>
 
-#include "muster/actor/timer_key.hpp"
-#include "muster/actor/undecoded_message.hpp"
+#include "muster/actor/kernel/timer_key.hpp"
+#include "muster/actor/kernel/undecoded_message.hpp"
 
 namespace muster {
 

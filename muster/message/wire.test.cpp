@@ -8,11 +8,11 @@
 #include <variant>
 #include <vector>
 
-#include "muster/actor/kernel_state.hpp"
-#include "muster/actor/undecoded_message.hpp"
-#include "muster/cluster/link_greeting.hpp"
-#include "muster/cluster/link_notices.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
+#include "muster/actor/kernel/undecoded_message.hpp"
 #include "muster/cluster/test_cluster.hpp"
+#include "muster/cluster/wire/link_greeting.hpp"
+#include "muster/cluster/wire/link_notices.hpp"
 #include "muster/links/batch.hpp"
 #include "muster/links/pace.hpp"
 #include "muster/links/packet.hpp"

@@ -4,7 +4,7 @@
 #include <array>
 #include <bit>
 
-#include "muster/cluster/buffer_cache.hpp"
+#include "muster/cluster/messaging/buffer_cache.hpp"
 
 namespace muster::message {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <memory>
 
-#include "muster/actor/guarded.hpp"
+#include "muster/actor/kernel/guarded.hpp"
 #include "muster/net/event_loop.hpp"
 #include "muster/net/link_context.hpp"
 #include "muster/net/tls_files.hpp"

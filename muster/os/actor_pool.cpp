@@ -6,7 +6,7 @@
 #include <thread>
 #include <utility>
 
-#include "muster/actor/turn_watch.hpp"
+#include "muster/actor/kernel/turn_watch.hpp"
 #include "muster/os/clock.hpp"
 #include "muster/os/metrics_clock.hpp"
 #include "muster/os/next_slot.hpp"

@@ -12,7 +12,7 @@
 
 #include "muster/actor/actor_system.hpp"
 #include "muster/actor/coroutine.hpp"
-#include "muster/actor/kernel_state.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
 #include "muster/os/actor_pool.hpp"
 #include "muster/os/clock.hpp"
 #include "tests/support/eventually.hpp"

@@ -7,7 +7,7 @@
 #include <unordered_map>
 
 #include "muster/actor/executor.hpp"
-#include "muster/actor/turn_watch.hpp"
+#include "muster/actor/kernel/turn_watch.hpp"
 #include "muster/base/result.hpp"
 #include "muster/os/thread_group.hpp"
 

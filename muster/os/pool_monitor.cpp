@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "muster/actor/turn_watch.hpp"
+#include "muster/actor/kernel/turn_watch.hpp"
 #include "muster/os/clock.hpp"
 #include "muster/os/thread_start.hpp"
 #include "muster/os/turn_threads.hpp"

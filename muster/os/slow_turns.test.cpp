@@ -4,8 +4,8 @@
 #include <future>
 #include <string>
 
-#include "muster/actor/busy_actors.hpp"
 #include "muster/actor/coroutine.hpp"
+#include "muster/actor/kernel/busy_actors.hpp"
 #include "muster/os/actor_pool.test.hpp"
 #include "tests/support/event_recorder.hpp"
 #include "tests/support/eventually.hpp"

@@ -14,9 +14,9 @@
 #include <string>
 #include <vector>
 
-#include "muster/actor/blocking_pace.hpp"
 #include "muster/actor/executor.hpp"
-#include "muster/actor/turn_watch.hpp"
+#include "muster/actor/kernel/blocking_pace.hpp"
+#include "muster/actor/kernel/turn_watch.hpp"
 #include "muster/base/instant.hpp"
 #include "muster/os/consolidation.hpp"
 #include "muster/os/socket_poller.hpp"

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "muster/cluster/roster.hpp"
+#include "muster/cluster/lease/roster.hpp"
 #include "muster/placement/test_hosts.hpp"
 
 namespace muster::placement::testing {

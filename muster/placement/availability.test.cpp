@@ -1,6 +1,6 @@
 #include <gmock/gmock.h>
 
-#include "muster/cluster/frame_receiver.hpp"
+#include "muster/cluster/driver/frame_receiver.hpp"
 #include "muster/placement/test_hosts.hpp"
 
 /// Healthy nodes serve, and a node that does not says why.

@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "muster/actor/kernel_state.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
 #include "muster/placement/dispatcher.hpp"
 
 namespace muster::placement {

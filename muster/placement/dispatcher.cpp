@@ -4,7 +4,7 @@
 #include <set>
 #include <utility>
 
-#include "muster/actor/kernel_state.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
 
 namespace muster::placement {
 namespace {

@@ -14,8 +14,8 @@
 #include <string_view>
 #include <vector>
 
-#include "muster/actor/guarded.hpp"
-#include "muster/actor/mount.hpp"
+#include "muster/actor/kernel/guarded.hpp"
+#include "muster/actor/kernel/mount.hpp"
 #include "muster/cluster/tenant.hpp"
 #include "muster/placement/local_actors.hpp"
 #include "muster/placement/routes.hpp"

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "muster/actor/actor.hpp"
-#include "muster/actor/undecoded_message.hpp"
+#include "muster/actor/kernel/undecoded_message.hpp"
 #include "muster/cluster/node_names.hpp"
 #include "muster/message/remote_actor.hpp"
 #include "muster/message/sendable.hpp"

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-#include "muster/actor/kernel_state.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
 #include "muster/message/inbound.hpp"
 
 namespace muster::placement {

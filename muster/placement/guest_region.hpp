@@ -5,8 +5,8 @@
 #include <variant>
 
 #include "muster/actor/actor.hpp"
-#include "muster/cluster/path_messages.hpp"
 #include "muster/cluster/tenant.hpp"
+#include "muster/cluster/wire/path_messages.hpp"
 #include "muster/placement/dispatcher.hpp"
 #include "muster/placement/proxy_messages.hpp"
 #include "muster/placement/stranded_asks.hpp"

@@ -1,8 +1,8 @@
 #include "muster/placement/key_endpoint.hpp"
 
-#include "muster/actor/kernel_state.hpp"
-#include "muster/actor/rejection.hpp"
-#include "muster/actor/undecoded_message.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
+#include "muster/actor/kernel/rejection.hpp"
+#include "muster/actor/kernel/undecoded_message.hpp"
 #include "muster/placement/dispatcher.hpp"
 
 namespace muster::placement {

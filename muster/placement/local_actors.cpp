@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "muster/actor/kernel_state.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
 
 namespace muster::placement {
 

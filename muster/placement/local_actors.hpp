@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
-#include "muster/actor/handler_history.hpp"
-#include "muster/actor/lease.hpp"
+#include "muster/actor/kernel/handler_history.hpp"
+#include "muster/actor/kernel/lease.hpp"
 #include "muster/placement/actor_factory.hpp"
 #include "muster/placement/kept_keys.hpp"
 #include "muster/placement/residence.hpp"

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "muster/actor/kernel_state.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
 #include "muster/placement/guest_region.hpp"
 #include "muster/placement/region_actor.hpp"
 

@@ -6,8 +6,8 @@
 
 #include <fmt/ranges.h>
 
-#include "muster/actor/kernel_state.hpp"
-#include "muster/actor/settling.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
+#include "muster/actor/kernel/settling.hpp"
 #include "muster/membership/seed_wait.hpp"
 #include "muster/message/inbound.hpp"
 

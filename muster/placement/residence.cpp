@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "muster/actor/coroutine_set.hpp"
+#include "muster/actor/kernel/coroutine_set.hpp"
 #include "muster/actor/kernel/signal.hpp"
 
 namespace muster::placement {

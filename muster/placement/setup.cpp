@@ -1,6 +1,6 @@
 #include "muster/placement/setup.hpp"
 
-#include "muster/actor/kernel_state.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
 
 namespace muster::placement {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "muster/actor/work_figures.hpp"
+#include "muster/actor/kernel/work_figures.hpp"
 #include "muster/placement/key_endpoint.hpp"
 #include "muster/placement/options.hpp"
 #include "muster/placement/slots.hpp"

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "muster/actor/ask.hpp"
-#include "muster/actor/kernel_state.hpp"
+#include "muster/actor/kernel/ask.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
 
 namespace muster::placement {
 

@@ -1,7 +1,7 @@
 #include "muster/receptionist/any_listing.hpp"
 
-#include "muster/actor/kernel_state.hpp"
-#include "muster/actor/stopped_endpoint.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
+#include "muster/actor/kernel/stopped_endpoint.hpp"
 #include "muster/message/remote_actor.hpp"
 #include "muster/receptionist/row_resolver.hpp"
 

@@ -3,7 +3,7 @@
 #include <utility>
 #include <vector>
 
-#include "muster/actor/guarded.hpp"
+#include "muster/actor/kernel/guarded.hpp"
 #include "muster/cluster/identity.hpp"
 #include "muster/cluster/readiness.hpp"
 

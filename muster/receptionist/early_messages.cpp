@@ -5,8 +5,8 @@
 #include <set>
 #include <utility>
 
-#include "muster/actor/callback_answer.hpp"
-#include "muster/actor/kernel_state.hpp"
+#include "muster/actor/kernel/callback_answer.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
 #include "muster/actor/trace.hpp"
 #include "muster/receptionist/routed_ask.hpp"
 

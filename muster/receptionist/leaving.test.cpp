@@ -1,7 +1,7 @@
 #include <string>
 #include <vector>
 
-#include "muster/actor/kernel_state.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
 #include "muster/receptionist/test_receptionists.hpp"
 
 /// Tests of a node that leaves its cluster, voluntarily or by force, and joins again.

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <map>
 
-#include "muster/actor/guarded.hpp"
-#include "muster/actor/kernel_state.hpp"
+#include "muster/actor/kernel/guarded.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
 #include "muster/receptionist/cluster_directory.hpp"
 #include "muster/receptionist/local_directory.hpp"
 #include "muster/receptionist/receptionist_actor.hpp"

@@ -4,7 +4,7 @@
 #include <exception>
 #include <utility>
 
-#include "muster/actor/kernel_state.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
 #include "muster/base/event.hpp"
 
 namespace muster::receptionist {

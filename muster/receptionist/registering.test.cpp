@@ -10,7 +10,7 @@
 
 #include <fmt/ranges.h>
 
-#include "muster/actor/stopped_endpoint.hpp"
+#include "muster/actor/kernel/stopped_endpoint.hpp"
 #include "muster/receptionist/test_receptionist.hpp"
 #include "tests/support/sanitized.hpp"
 

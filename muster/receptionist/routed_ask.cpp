@@ -5,7 +5,7 @@
 #include <functional>
 #include <utility>
 
-#include "muster/actor/kernel_state.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
 
 namespace muster::receptionist {
 namespace {

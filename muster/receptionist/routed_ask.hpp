@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "muster/actor/actor.hpp"
-#include "muster/actor/work_figures.hpp"
+#include "muster/actor/kernel/work_figures.hpp"
 
 namespace muster::receptionist {
 

@@ -2,8 +2,8 @@
 
 #include <unordered_map>
 
-#include "muster/actor/guarded.hpp"
-#include "muster/actor/kernel_state.hpp"
+#include "muster/actor/kernel/guarded.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
 #include "muster/gossip/stable_hash.hpp"
 
 namespace muster::receptionist {

@@ -1,6 +1,6 @@
 #include "muster/receptionist/row_resolver.hpp"
 
-#include "muster/actor/kernel_state.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
 #include "muster/base/event.hpp"
 
 namespace muster::receptionist {

@@ -9,8 +9,8 @@
 #include <tuple>
 #include <utility>
 
-#include "muster/actor/endpoint.hpp"
-#include "muster/actor/guarded.hpp"
+#include "muster/actor/kernel/endpoint.hpp"
+#include "muster/actor/kernel/guarded.hpp"
 #include "muster/receptionist/key_snapshot.hpp"
 
 namespace muster::receptionist {

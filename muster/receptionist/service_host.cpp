@@ -2,7 +2,7 @@
 
 #include <limits>
 
-#include "muster/actor/kernel_state.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
 
 namespace muster {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "muster/actor/actor_ref.hpp"
-#include "muster/actor/stopped_endpoint.hpp"
+#include "muster/actor/kernel/stopped_endpoint.hpp"
 #include "muster/message/remote_actor.hpp"
 #include "muster/receptionist/key_snapshot.hpp"
 #include "muster/receptionist/row_resolver.hpp"

@@ -3,7 +3,7 @@
 #include <atomic>
 #include <unordered_map>
 
-#include "muster/actor/guarded.hpp"
+#include "muster/actor/kernel/guarded.hpp"
 #include "muster/receptionist/directory.hpp"
 #include "muster/receptionist/service_key.hpp"
 

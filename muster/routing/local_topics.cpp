@@ -5,7 +5,7 @@
 #include <limits>
 #include <utility>
 
-#include "muster/actor/kernel_state.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
 #include "muster/routing/topic_registrar.hpp"
 
 namespace muster::routing {

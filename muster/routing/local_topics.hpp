@@ -6,7 +6,7 @@
 #include <optional>
 #include <string_view>
 
-#include "muster/actor/guarded.hpp"
+#include "muster/actor/kernel/guarded.hpp"
 #include "muster/actor/spawning.hpp"
 #include "muster/receptionist/receptionist.hpp"
 #include "muster/routing/subscriber_table.hpp"

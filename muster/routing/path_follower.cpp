@@ -7,12 +7,12 @@
 #include <utility>
 #include <variant>
 
-#include "muster/actor/kernel_state.hpp"
-#include "muster/actor/path_observation.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
+#include "muster/actor/kernel/path_observation.hpp"
 #include "muster/actor/remote_ref.hpp"
 #include "muster/cluster/node.hpp"
-#include "muster/cluster/path_messages.hpp"
 #include "muster/cluster/roles.hpp"
+#include "muster/cluster/wire/path_messages.hpp"
 #include "muster/routing/routee_table.hpp"
 
 namespace muster::routing {

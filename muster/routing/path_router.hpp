@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "muster/actor/guarded.hpp"
-#include "muster/actor/kernel_state.hpp"
+#include "muster/actor/kernel/guarded.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
 #include "muster/message/inbound.hpp"
 #include "muster/message/required.hpp"
 #include "muster/receptionist/listing_sender.hpp"

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "muster/cluster/path_messages.hpp"
+#include "muster/cluster/wire/path_messages.hpp"
 #include "muster/routing/test_routing.hpp"
 #include "tests/support/golden.hpp"
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "muster/cluster/path_messages.hpp"
+#include "muster/cluster/wire/path_messages.hpp"
 
 namespace muster::routing {
 namespace {

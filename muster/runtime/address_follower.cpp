@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "muster/cluster/path_messages.hpp"
+#include "muster/cluster/wire/path_messages.hpp"
 #include "muster/config/endpoint_text.hpp"
 #include "muster/os/host_addresses.hpp"
 

@@ -3,7 +3,7 @@
 #include <atomic>
 #include <future>
 
-#include "muster/cluster/node_core.hpp"
+#include "muster/cluster/core/node_core.hpp"
 #include "muster/placement/entities.hpp"
 #include "muster/placement/singleton.hpp"
 #include "muster/routing/topic.hpp"

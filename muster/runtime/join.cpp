@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-#include "muster/actor/kernel_state.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
 #include "muster/base/ascii.hpp"
 #include "muster/cluster/join_guard.hpp"
 #include "muster/config/arbiter_connector.hpp"

@@ -7,7 +7,7 @@
 #include <mutex>
 #include <set>
 
-#include "muster/cluster/node_core.hpp"
+#include "muster/cluster/core/node_core.hpp"
 #include "muster/os/turn_schedule.hpp"
 #include "muster/runtime/programs.test.hpp"
 #include "tests/support/certificate_authority.hpp"

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "muster/cluster/frame.hpp"
+#include "muster/cluster/wire/frame.hpp"
 #include "muster/config/endpoint_text.hpp"
 #include "muster/membership/member.hpp"
 #include "muster/membership/message_codec.hpp"

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "muster/cluster/frame.hpp"
+#include "muster/cluster/wire/frame.hpp"
 #include "muster/membership/message_codec.hpp"
 #include "tests/support/event_recorder.hpp"
 

@@ -7,7 +7,7 @@
 
 #include <fmt/ranges.h>
 
-#include "muster/actor/kernel_state.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
 #include "muster/base/ascii.hpp"
 #include "muster/base/control_characters.hpp"
 #include "muster/cluster/readiness.hpp"

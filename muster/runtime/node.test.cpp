@@ -7,7 +7,7 @@
 #include <thread>
 
 #include "muster/actor/coroutine.hpp"
-#include "muster/actor/kernel_state.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
 #include "muster/os/clock.hpp"
 #include "muster/runtime/programs.test.hpp"
 

@@ -4,8 +4,8 @@
 #include <utility>
 #include <variant>
 
-#include "muster/actor/busy_actors.hpp"
-#include "muster/actor/kernel_state.hpp"
+#include "muster/actor/kernel/busy_actors.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
 #include "muster/base/control_characters.hpp"
 
 namespace muster::cluster {

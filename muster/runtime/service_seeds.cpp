@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "muster/cluster/path_messages.hpp"
+#include "muster/cluster/wire/path_messages.hpp"
 #include "muster/config/endpoint_text.hpp"
 #include "muster/config/service_follower.hpp"
 #include "muster/net/cluster_address.hpp"

@@ -1,7 +1,7 @@
 #include <future>
 #include <stdexcept>
 
-#include "muster/cluster/guests/wire.hpp"
+#include "muster/cluster/wire/guest_signals.hpp"
 #include "muster/testing/callers.test.hpp"
 
 namespace muster::testing {

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "muster/actor/busy_actors.hpp"
 #include "muster/actor/coroutine.hpp"
+#include "muster/actor/kernel/busy_actors.hpp"
 #include "muster/cluster/test_cluster.hpp"
 #include "muster/message/inbound.hpp"
 #include "muster/placement/entities.hpp"

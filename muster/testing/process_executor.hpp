@@ -7,9 +7,9 @@
 #include <memory>
 #include <vector>
 
-#include "muster/actor/blocking_pace.hpp"
 #include "muster/actor/executor.hpp"
-#include "muster/actor/timer_key.hpp"
+#include "muster/actor/kernel/blocking_pace.hpp"
+#include "muster/actor/kernel/timer_key.hpp"
 #include "muster/base/any_duration.hpp"
 #include "muster/base/prng.hpp"
 #include "muster/testing/scheduler.hpp"

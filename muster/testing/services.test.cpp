@@ -9,7 +9,7 @@
 
 #include "muster/actor/coroutine.hpp"
 #include "muster/actor/test_system.hpp"
-#include "muster/cluster/old_requests.hpp"
+#include "muster/cluster/wire/old_requests.hpp"
 #include "muster/placement/entities.hpp"
 #include "muster/placement/singleton.hpp"
 #include "muster/receptionist/cluster_key.hpp"

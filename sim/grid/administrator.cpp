@@ -5,8 +5,8 @@
 #include <fmt/ranges.h>
 
 #include "muster/grid/catalog/transfer/restore_plan.hpp"
-#include "muster/grid/registry/import_commit.hpp"
-#include "muster/grid/registry/take_backup.hpp"
+#include "muster/grid/registry/admin/take_backup.hpp"
+#include "muster/grid/registry/replica/import_commit.hpp"
 
 namespace muster::sim::grid {
 namespace {

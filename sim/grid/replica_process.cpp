@@ -1,6 +1,6 @@
 #include "sim/grid/replica_process.hpp"
 
-#include "muster/grid/registry/replication_options.hpp"
+#include "muster/grid/registry/replica/replication_options.hpp"
 
 namespace muster::sim::grid {
 namespace {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "muster/grid/registry/administration.hpp"
+#include "muster/grid/registry/admin/administration.hpp"
 #include "muster/grid/registry/stall_watch.hpp"
 #include "sim/grid/disk.hpp"
 #include "sim/grid/replica_links.hpp"

@@ -3,7 +3,7 @@
 #include <deque>
 #include <map>
 
-#include "muster/actor/kernel_state.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
 #include "muster/message/inbound.hpp"
 #include "sim/programs/run.hpp"
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "muster/cluster/ready.hpp"
+#include "muster/cluster/core/ready.hpp"
 
 namespace muster::sim::peers {
 

@@ -3,8 +3,8 @@
 
 #include <fmt/format.h>
 
-#include "muster/cluster/actor_messages.hpp"
-#include "muster/cluster/frame.hpp"
+#include "muster/cluster/wire/actor_messages.hpp"
+#include "muster/cluster/wire/frame.hpp"
 #include "sim/peers/node.hpp"
 
 namespace muster::sim::peers {

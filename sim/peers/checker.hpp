@@ -10,7 +10,7 @@
 
 #include <fmt/format.h>
 
-#include "muster/cluster/node_core.hpp"
+#include "muster/cluster/core/node_core.hpp"
 #include "muster/testing/scheduler.hpp"
 #include "sim/peers/ledger.hpp"
 #include "sim/peers/listing_checker.hpp"

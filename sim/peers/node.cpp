@@ -6,8 +6,8 @@
 #include <utility>
 #include <variant>
 
-#include "muster/cluster/frame.hpp"
 #include "muster/cluster/identity.hpp"
+#include "muster/cluster/wire/frame.hpp"
 
 namespace muster::sim::peers {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "muster/base/prng.hpp"
-#include "muster/cluster/node_core.hpp"
+#include "muster/cluster/core/node_core.hpp"
 #include "muster/testing/scheduler.hpp"
 #include "sim/peers/actors.hpp"
 #include "sim/peers/checker.hpp"

@@ -9,7 +9,7 @@
 
 #include <fmt/format.h>
 
-#include "muster/cluster/node_core.hpp"
+#include "muster/cluster/core/node_core.hpp"
 #include "muster/membership/member_pool.hpp"
 #include "muster/testing/scheduler.hpp"
 #include "sim/peers/network.hpp"

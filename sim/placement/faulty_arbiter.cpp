@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "muster/cluster/roster.hpp"
+#include "muster/cluster/lease/roster.hpp"
 #include "sim/faults.hpp"
 
 namespace muster::sim::placement {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "muster/base/prng.hpp"
-#include "muster/grid/registry/catalog_machine.hpp"
+#include "muster/grid/registry/replica/catalog_machine.hpp"
 #include "muster/grid/replication/state_machine.hpp"
 
 namespace muster::sim::replicas {

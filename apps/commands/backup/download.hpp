@@ -5,7 +5,7 @@
 #include "apps/commands/operate/api_client.hpp"
 #include "muster/base/base64.hpp"
 #include "muster/grid/daemon/http/bearer_token.hpp"
-#include "muster/grid/registry/backup.hpp"
+#include "muster/grid/registry/replica/backup.hpp"
 
 namespace muster::apps::backup {
 

@@ -18,7 +18,7 @@
 #include "muster/grid/catalog/rollout.hpp"
 #include "muster/grid/front_end/api/application_json.hpp"
 #include "muster/grid/front_end/api/json_text.hpp"
-#include "muster/grid/registry/database_content.hpp"
+#include "muster/grid/registry/replica/database_content.hpp"
 #include "muster/grid/replication/store/database_tools.hpp"
 
 namespace muster::apps::backup {

@@ -10,7 +10,7 @@
 #include "muster/grid/catalog/descriptor/difference.hpp"
 #include "muster/grid/catalog/release.hpp"
 #include "muster/grid/catalog/rollback.hpp"
-#include "muster/grid/registry/update_policy.hpp"
+#include "muster/grid/registry/deploy/update_policy.hpp"
 
 namespace muster::apps::backup {
 namespace {

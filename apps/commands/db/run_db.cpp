@@ -8,7 +8,7 @@
 #include "apps/subcommands.hpp"
 #include "muster/grid/front_end/api/application_json.hpp"
 #include "muster/grid/front_end/api/json_text.hpp"
-#include "muster/grid/registry/database_content.hpp"
+#include "muster/grid/registry/replica/database_content.hpp"
 #include "muster/grid/replication/journal/durable_meta.hpp"
 #include "muster/grid/replication/store/backup_folder.hpp"
 #include "muster/grid/replication/store/copied_database.hpp"

@@ -16,8 +16,8 @@
 #include "apps/commands/receptionist/console_event.hpp"
 #include "apps/commands/receptionist/echo.hpp"
 #include "muster/actor/actor_system.hpp"
+#include "muster/cluster/core/node_core.hpp"
 #include "muster/cluster/node.hpp"
-#include "muster/cluster/node_core.hpp"
 #include "muster/gossip/shared_text.hpp"
 #include "muster/receptionist/receptionist.hpp"
 

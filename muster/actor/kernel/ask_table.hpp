@@ -7,7 +7,7 @@
 #include <memory>
 #include <vector>
 
-#include "muster/actor/ask.hpp"
+#include "muster/actor/kernel/ask.hpp"
 #include "muster/actor/kernel/number_source.hpp"
 
 namespace muster::actor_kernel {

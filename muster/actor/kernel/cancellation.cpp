@@ -4,8 +4,8 @@
 #include <memory>
 #include <utility>
 
-#include "muster/actor/kernel_state.hpp"
-#include "muster/actor/stopped_endpoint.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
+#include "muster/actor/kernel/stopped_endpoint.hpp"
 
 namespace muster::actor_kernel {
 

@@ -10,9 +10,9 @@
 #include <utility>
 #include <vector>
 
-#include "muster/actor/cell.hpp"
-#include "muster/actor/guarded.hpp"
 #include "muster/actor/kernel/block_cache.hpp"
+#include "muster/actor/kernel/cell.hpp"
+#include "muster/actor/kernel/guarded.hpp"
 #include "muster/actor/kernel/number_source.hpp"
 
 namespace muster::actor_kernel {

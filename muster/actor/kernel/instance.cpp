@@ -5,11 +5,11 @@
 #include <utility>
 #include <vector>
 
-#include "muster/actor/cell.hpp"
-#include "muster/actor/coroutine_set.hpp"
+#include "muster/actor/kernel/cell.hpp"
+#include "muster/actor/kernel/coroutine_set.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
 #include "muster/actor/kernel/signal.hpp"
-#include "muster/actor/kernel_state.hpp"
-#include "muster/actor/turn_watch.hpp"
+#include "muster/actor/kernel/turn_watch.hpp"
 
 namespace muster::actor_kernel {
 namespace {

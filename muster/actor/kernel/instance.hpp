@@ -6,10 +6,10 @@
 #include <optional>
 
 #include "muster/actor/actor_ref.hpp"
-#include "muster/actor/cell_list.hpp"
 #include "muster/actor/kernel/cancellation.hpp"
-#include "muster/actor/mailbox.hpp"
-#include "muster/actor/work_context.hpp"
+#include "muster/actor/kernel/cell_list.hpp"
+#include "muster/actor/kernel/mailbox.hpp"
+#include "muster/actor/kernel/work_context.hpp"
 #include "muster/base/strong.hpp"
 
 namespace muster {

@@ -1,9 +1,9 @@
 #include "muster/actor/kernel/intake.hpp"
 
-#include "muster/actor/cell.hpp"
-#include "muster/actor/coroutine_set.hpp"
-#include "muster/actor/kernel_state.hpp"
-#include "muster/actor/rejection.hpp"
+#include "muster/actor/kernel/cell.hpp"
+#include "muster/actor/kernel/coroutine_set.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
+#include "muster/actor/kernel/rejection.hpp"
 
 namespace muster::actor_kernel {
 

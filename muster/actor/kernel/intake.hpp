@@ -3,10 +3,10 @@
 #include <atomic>
 #include <memory>
 
-#include "muster/actor/actor_meter.hpp"
 #include "muster/actor/actor_ref.hpp"
-#include "muster/actor/admission.hpp"
-#include "muster/actor/mailbox.hpp"
+#include "muster/actor/kernel/actor_meter.hpp"
+#include "muster/actor/kernel/admission.hpp"
+#include "muster/actor/kernel/mailbox.hpp"
 #include "muster/actor/spawn_options.hpp"
 
 namespace muster::actor_kernel {

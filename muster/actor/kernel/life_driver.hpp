@@ -4,13 +4,13 @@
 #include <memory>
 #include <string_view>
 
-#include "muster/actor/endpoint.hpp"
+#include "muster/actor/kernel/endpoint.hpp"
+#include "muster/actor/kernel/lease.hpp"
 #include "muster/actor/kernel/life_cycle.hpp"
+#include "muster/actor/kernel/stop_schedule.hpp"
+#include "muster/actor/kernel/supervisor.hpp"
 #include "muster/actor/kernel/tenure.hpp"
-#include "muster/actor/lease.hpp"
-#include "muster/actor/stop_schedule.hpp"
-#include "muster/actor/supervisor.hpp"
-#include "muster/actor/timer_key.hpp"
+#include "muster/actor/kernel/timer_key.hpp"
 
 namespace muster::actor_kernel {
 

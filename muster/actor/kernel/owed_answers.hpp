@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
-#include "muster/actor/guarded.hpp"
 #include "muster/actor/kernel/block_cache.hpp"
+#include "muster/actor/kernel/guarded.hpp"
 
 namespace muster::actor_kernel {
 

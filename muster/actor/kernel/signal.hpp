@@ -3,7 +3,7 @@
 #include <memory>
 #include <utility>
 
-#include "muster/actor/mailbox.hpp"
+#include "muster/actor/kernel/mailbox.hpp"
 
 namespace muster::actor_kernel {
 

@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "muster/actor/kernel/life_cycle.hpp"
-#include "muster/actor/mailbox.hpp"
+#include "muster/actor/kernel/mailbox.hpp"
 
 namespace muster::actor_kernel {
 

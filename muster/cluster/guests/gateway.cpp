@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "muster/actor/kernel_state.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
+#include "muster/cluster/core/node_core.hpp"
 #include "muster/cluster/guests/gateway_actor.hpp"
-#include "muster/cluster/node_core.hpp"
 #include "muster/cluster/node_names.hpp"
 
 namespace muster::cluster::guests {
@@ -55,9 +55,7 @@ void gateway::stop() {
   const auto ways = shared_.with([](shared& locked) { return std::exchange(locked.running, nullptr); });
   if (!ways) return;
   ways->dismiss_all("the member has left its cluster");
-  if (const auto keeper = ways->links()->inbox.close()) {
-    system_.stop(keeper);
-  }
+  if (const auto keeper = ways->links()->inbox.close()) system_.stop(keeper);
 }
 
 void gateway::close() {

@@ -4,8 +4,8 @@
 #include <memory>
 #include <string_view>
 
-#include "muster/cluster/node_state.hpp"
-#include "muster/cluster/ready.hpp"
+#include "muster/cluster/core/ready.hpp"
+#include "muster/cluster/messaging/node_state.hpp"
 
 namespace muster::cluster::guests {
 

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "muster/base/overloaded.hpp"
+#include "muster/cluster/core/node_core.hpp"
 #include "muster/cluster/identity.hpp"
-#include "muster/cluster/node_core.hpp"
 
 namespace muster::cluster::guests {
 namespace {

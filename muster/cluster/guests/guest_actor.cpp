@@ -4,15 +4,15 @@
 #include <set>
 #include <utility>
 
-#include "muster/actor/kernel_state.hpp"
-#include "muster/actor/settling.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
+#include "muster/actor/kernel/settling.hpp"
 #include "muster/base/overloaded.hpp"
 #include "muster/base/prng.hpp"
 #include "muster/cluster/guests/guest_listeners.hpp"
 #include "muster/cluster/guests/line_reader.hpp"
 #include "muster/cluster/guests/tunnel_actor.hpp"
 #include "muster/cluster/guests/visits.hpp"
-#include "muster/cluster/path_messages.hpp"
+#include "muster/cluster/wire/path_messages.hpp"
 #include "muster/membership/bounds.hpp"
 #include "muster/membership/member.hpp"
 

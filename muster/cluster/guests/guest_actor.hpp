@@ -2,7 +2,7 @@
 
 #include <memory>
 
-#include "muster/cluster/arrivals.hpp"
+#include "muster/cluster/messaging/arrivals.hpp"
 #include "muster/cluster/node.hpp"
 
 namespace muster::cluster::guests {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "muster/cluster/guests/guest_view.hpp"
-#include "muster/cluster/node_state.hpp"
+#include "muster/cluster/messaging/node_state.hpp"
 
 namespace muster::cluster::guests {
 

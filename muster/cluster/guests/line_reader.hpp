@@ -5,9 +5,9 @@
 #include <string>
 #include <utility>
 
-#include "muster/cluster/guests/wire.hpp"
-#include "muster/cluster/link_arrivals.hpp"
+#include "muster/cluster/messaging/link_arrivals.hpp"
 #include "muster/cluster/node_names.hpp"
+#include "muster/cluster/wire/guest_signals.hpp"
 
 namespace muster::cluster::guests {
 

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "muster/cluster/guests/refusals.hpp"
-#include "muster/cluster/link_arrivals.hpp"
-#include "muster/cluster/link_keeper.hpp"
+#include "muster/cluster/messaging/link_arrivals.hpp"
+#include "muster/cluster/messaging/link_keeper.hpp"
 #include "muster/cluster/node_names.hpp"
 
 namespace muster::cluster::guests {

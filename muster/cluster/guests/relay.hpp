@@ -7,9 +7,9 @@
 #include <string_view>
 #include <vector>
 
-#include "muster/cluster/arrivals.hpp"
-#include "muster/cluster/guests/quota.hpp"
-#include "muster/cluster/guests/wire.hpp"
+#include "muster/cluster/messaging/arrivals.hpp"
+#include "muster/cluster/messaging/guest_quota.hpp"
+#include "muster/cluster/wire/guest_signals.hpp"
 
 namespace muster::cluster::guests {
 

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "muster/actor/kernel_state.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
 #include "muster/base/overloaded.hpp"
-#include "muster/cluster/link_notices.hpp"
-#include "muster/cluster/lost_messages.hpp"
+#include "muster/cluster/messaging/lost_messages.hpp"
+#include "muster/cluster/wire/link_notices.hpp"
 
 namespace muster::cluster::guests {
 

@@ -3,8 +3,8 @@
 #include <memory>
 #include <string>
 
-#include "muster/cluster/exchange.hpp"
-#include "muster/cluster/remote_actors.hpp"
+#include "muster/cluster/core/remote_actors.hpp"
+#include "muster/cluster/messaging/exchange.hpp"
 
 namespace muster::cluster::guests {
 

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "muster/cluster/guests/inputs.hpp"
+#include "muster/cluster/messaging/guest_inputs.hpp"
 
 namespace muster::cluster::guests {
 

@@ -8,7 +8,7 @@
 #include "muster/base/event.hpp"
 #include "muster/grid/daemon/metrics/registry_metrics.hpp"
 #include "muster/grid/front_end/api/routes.hpp"
-#include "muster/grid/registry/audit_trail.hpp"
+#include "muster/grid/registry/state/audit_trail.hpp"
 #include "muster/grid/replication/store/event_files.hpp"
 
 namespace muster::audit {

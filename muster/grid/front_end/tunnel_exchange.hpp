@@ -2,7 +2,7 @@
 
 #include <memory>
 #include "muster/grid/daemon/http/http_exchange.hpp"
-#include "muster/grid/registry/agent_registry.hpp"
+#include "muster/grid/registry/services/agent_registry.hpp"
 
 namespace muster::front_end {
 

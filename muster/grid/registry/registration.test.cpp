@@ -1,4 +1,4 @@
-#include "muster/grid/registry/registration.hpp"
+#include "muster/grid/registry/state/registration.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "muster/grid/registry/replica_trace.hpp"
+#include "muster/grid/registry/replica/replica_trace.hpp"
 
 #include <gtest/gtest.h>
 

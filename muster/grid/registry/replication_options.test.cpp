@@ -1,4 +1,4 @@
-#include "muster/grid/registry/replication_options.hpp"
+#include "muster/grid/registry/replica/replication_options.hpp"
 
 #include <gtest/gtest.h>
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "muster/grid/registry/admit_change.hpp"
-#include "muster/grid/registry/allocations.hpp"
-#include "muster/grid/registry/replication_report.hpp"
+#include "muster/grid/registry/clients/allocations.hpp"
+#include "muster/grid/registry/replica/admit_change.hpp"
+#include "muster/grid/registry/replica/replication_report.hpp"
 
 namespace muster::registry {
 namespace {

@@ -3,7 +3,7 @@
 #include <utility>
 #include <vector>
 
-#include "muster/actor/guarded.hpp"
+#include "muster/actor/kernel/guarded.hpp"
 #include "tests/integration/member/member.hpp"
 
 namespace muster::tests {

@@ -4,7 +4,7 @@
 
 #include "muster/grid/catalog/descriptor/marshal.hpp"
 #include "muster/grid/front_end/api/application_json.hpp"
-#include "muster/grid/registry/admin_result.hpp"
+#include "muster/grid/registry/state/admin_result.hpp"
 
 namespace muster::api {
 namespace {

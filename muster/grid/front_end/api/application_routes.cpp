@@ -11,7 +11,7 @@
 #include "muster/grid/front_end/api/application_change.hpp"
 #include "muster/grid/front_end/api/application_json.hpp"
 #include "muster/grid/front_end/api/call.hpp"
-#include "muster/grid/registry/hidden_instances.hpp"
+#include "muster/grid/registry/deploy/hidden_instances.hpp"
 
 namespace muster::api {
 namespace {

@@ -8,7 +8,7 @@
 #include "muster/base/base64.hpp"
 #include "muster/grid/front_end/api/call.hpp"
 #include "muster/grid/node/protocol/envelope.hpp"
-#include "muster/grid/registry/take_backup.hpp"
+#include "muster/grid/registry/admin/take_backup.hpp"
 
 namespace muster::api {
 namespace {

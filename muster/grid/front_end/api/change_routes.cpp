@@ -12,7 +12,7 @@
 #include "muster/grid/front_end/api/batch_body.hpp"
 #include "muster/grid/front_end/api/call.hpp"
 #include "muster/grid/front_end/api/json_text.hpp"
-#include "muster/grid/registry/hidden_instances.hpp"
+#include "muster/grid/registry/deploy/hidden_instances.hpp"
 
 namespace muster::api {
 namespace {

@@ -6,7 +6,7 @@
 #include <boost/json/parse.hpp>
 
 #include "muster/grid/front_end/api/call.hpp"
-#include "muster/grid/registry/grid_problems.hpp"
+#include "muster/grid/registry/state/grid_problems.hpp"
 
 namespace muster::api {
 namespace {

@@ -10,7 +10,7 @@
 #include "muster/grid/catalog/release.hpp"
 #include "muster/grid/front_end/api/access.hpp"
 #include "muster/grid/front_end/api/messages.hpp"
-#include "muster/grid/registry/administration.hpp"
+#include "muster/grid/registry/admin/administration.hpp"
 
 namespace muster::api {
 

@@ -6,7 +6,7 @@
 #include <type_traits>
 #include <utility>
 
-#include "muster/grid/registry/admin_result.hpp"
+#include "muster/grid/registry/state/admin_result.hpp"
 
 namespace muster::ice {
 

@@ -10,7 +10,7 @@
 
 #include "muster/grid/ice/admin/owned_object.hpp"
 #include "muster/grid/ice/locate/registry_host.hpp"
-#include "muster/grid/registry/administration.hpp"
+#include "muster/grid/registry/admin/administration.hpp"
 
 namespace muster::ice {
 

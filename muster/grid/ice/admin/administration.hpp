@@ -5,7 +5,7 @@
 #include "muster/base/result.hpp"
 #include "muster/grid/ice/admin/verifiers.hpp"
 #include "muster/grid/ice/locate/registry_host.hpp"
-#include "muster/grid/registry/administration.hpp"
+#include "muster/grid/registry/admin/administration.hpp"
 
 namespace muster::ice {
 

@@ -8,7 +8,7 @@
 
 #include <Ice/Ice.h>
 
-#include "muster/grid/registry/session_registry.hpp"
+#include "muster/grid/registry/clients/session_registry.hpp"
 
 namespace muster::ice {
 

@@ -3,7 +3,7 @@
 #include <chrono>
 #include <utility>
 
-#include "muster/grid/registry/allocations.hpp"
+#include "muster/grid/registry/clients/allocations.hpp"
 #include "muster/ice/base/exceptions.hpp"
 
 namespace muster::ice {

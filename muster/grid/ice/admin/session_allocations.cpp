@@ -4,7 +4,7 @@
 
 #include "muster/grid/ice/admin/routed_session.hpp"
 #include "muster/grid/ice/admin/session_servants.hpp"
-#include "muster/grid/registry/allocations.hpp"
+#include "muster/grid/registry/clients/allocations.hpp"
 #include "muster/ice/base/proxies.hpp"
 
 namespace muster::ice {

@@ -9,7 +9,7 @@
 #include "muster/grid/ice/admin/admin_router.hpp"
 #include "muster/grid/ice/admin/admin_servant.hpp"
 #include "muster/grid/ice/admin/session_servants.hpp"
-#include "muster/grid/registry/allocations.hpp"
+#include "muster/grid/registry/clients/allocations.hpp"
 #include "muster/ice/base/proxies.hpp"
 
 namespace muster::ice {

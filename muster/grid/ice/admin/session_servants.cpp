@@ -4,7 +4,7 @@
 
 #include "muster/grid/ice/admin/admin_exceptions.hpp"
 #include "muster/grid/ice/admin/observer_links.hpp"
-#include "muster/grid/registry/allocations.hpp"
+#include "muster/grid/registry/clients/allocations.hpp"
 
 namespace muster::ice {
 namespace {

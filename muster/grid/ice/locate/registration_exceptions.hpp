@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "muster/grid/locator/replies.hpp"
-#include "muster/grid/registry/registration.hpp"
+#include "muster/grid/registry/state/registration.hpp"
 
 namespace muster::ice {
 

@@ -11,7 +11,7 @@
 #include <string>
 #include <utility>
 #include <vector>
-#include "muster/actor/guarded.hpp"
+#include "muster/actor/kernel/guarded.hpp"
 #include "muster/grid/ice/locate/old_grid.hpp"
 #include "muster/os/strand.hpp"
 

@@ -8,8 +8,8 @@
 #include "muster/base/result.hpp"
 #include "muster/grid/daemon/settings/registry_settings.hpp"
 #include "muster/grid/ice/nodes/link_table.hpp"
-#include "muster/grid/registry/node_registry.hpp"
-#include "muster/grid/registry/node_transport.hpp"
+#include "muster/grid/registry/nodes/node_registry.hpp"
+#include "muster/grid/registry/nodes/node_transport.hpp"
 
 namespace muster::ice {
 

@@ -5,7 +5,7 @@
 
 #include <Ice/Current.h>
 
-#include "muster/grid/registry/registration.hpp"
+#include "muster/grid/registry/state/registration.hpp"
 
 namespace muster::ice {
 

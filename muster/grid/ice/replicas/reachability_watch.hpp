@@ -7,7 +7,7 @@
 
 #include <Ice/Ice.h>
 
-#include "muster/grid/registry/published_state.hpp"
+#include "muster/grid/registry/state/published_state.hpp"
 #include "muster/os/strand.hpp"
 
 namespace muster::ice {

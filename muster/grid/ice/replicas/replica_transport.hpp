@@ -16,8 +16,8 @@
 #include "muster/base/event.hpp"
 #include "muster/grid/front_end/api/messages.hpp"
 #include "muster/grid/ice/replicas/replica_link.hpp"
+#include "muster/grid/registry/replica/transport.hpp"
 #include "muster/grid/registry/service.hpp"
-#include "muster/grid/registry/transport.hpp"
 
 namespace muster::ice {
 

@@ -2,8 +2,8 @@
 
 #include <functional>
 #include <memory>
-#include "muster/grid/registry/instance_registry.hpp"
 #include "muster/grid/registry/probes/check_runner.hpp"
+#include "muster/grid/registry/services/instance_registry.hpp"
 
 namespace muster::probes {
 

@@ -1,0 +1,14 @@
+#include "muster/actor/kernel/stopped_endpoint.hpp"
+
+#include "muster/actor/kernel/kernel_state.hpp"
+
+namespace muster::actor_kernel {
+
+tell_outcome stopped_target::refuse(const message_type& type, on_refusal refusal_mode) {
+  if (refusal_mode == on_refusal::dead_letter) {
+    kernel_->dead_letter_sink().publish(refs::any(this), type, dead_letter_reason::stopped);
+  }
+  return tell_outcome::stopped;
+}
+
+}  // namespace muster::actor_kernel

@@ -1,0 +1,105 @@
+#include "muster/actor/kernel/work_state.hpp"
+
+#include <coroutine>
+#include <stdexcept>
+#include <utility>
+
+namespace muster::actor_kernel {
+namespace {
+
+class work_done_signal final : public envelope {
+ public:
+  explicit work_done_signal(std::shared_ptr<work_state> state) noexcept : state_{std::move(state)} {}
+  void deliver(cell&) override { state_->handle_done(); }
+  [[nodiscard]] bool overtakes(const cell&) const noexcept override { return true; }
+
+ private:
+  const std::shared_ptr<work_state> state_;
+};
+
+/// The coroutine type that implements `when_done`: it suspends until the work is done, and belongs to the actor that
+/// started the work.
+struct waiting_call {
+  class promise_type {
+   public:
+    promise_type(const std::shared_ptr<work_state>& work, const task& /*then*/)
+        : work_{*work}, coroutines_{work->owner().instance().coroutines()}, position_{coroutines_.add()} {}
+    promise_type(const promise_type&) = delete;
+    promise_type& operator=(const promise_type&) = delete;
+    ~promise_type() { coroutines_.remove(position_); }
+
+    waiting_call get_return_object() {
+      position_->frame = std::coroutine_handle<promise_type>::from_promise(*this);
+      work_.add_waiter(position_);
+      return {};
+    }
+    [[nodiscard]] std::suspend_always initial_suspend() const noexcept { return {}; }
+    [[nodiscard]] std::suspend_never final_suspend() const noexcept { return {}; }
+    void return_void() const noexcept {}
+    void unhandled_exception() const { coroutines_.handle_exception(std::current_exception()); }
+
+   private:
+    work_state& work_;
+    coroutine_set& coroutines_;
+    const coroutine_set::position position_;
+  };
+};
+
+waiting_call await_and_call([[maybe_unused]] std::shared_ptr<work_state> work, task then) {
+  then();
+  co_return;
+}
+
+}  // namespace
+
+void work_state::handle_done() {
+  is_done_ = true;
+  if (!owner_->instance().has_generation(generation_)) return;
+  for (const auto waiter : std::exchange(waiters_, {})) owner_->instance().coroutines().wake(waiter);
+  if (then_) std::exchange(then_, {})();
+}
+
+void work_state::claim_outcome() {
+  if (std::exchange(has_successor_, true) || is_taken) {
+    throw std::logic_error{"one awaitable cannot answer two requests; return a separate awaitable for each request"};
+  }
+}
+
+void work_state::when_fulfilled(task then) {
+  claim_outcome();
+  is_taken = true;
+  then_ = std::move(then);
+  if (is_second_call_.exchange(true)) std::exchange(then_, {})();
+}
+
+void work_state::handle_fulfilled(std::shared_ptr<work_state> work) {
+  const boost::intrusive_ptr<cell> owner = work->owner_;
+  if (work->is_second_call_.exchange(true)) std::exchange(work->then_, {})();
+  owner->signal(done_signal(std::move(work)));
+}
+
+void work_state::when_done(std::shared_ptr<work_state> work, task then) {
+  work->claim_outcome();
+  if (work->is_done_) return then();
+  if (work->is_coroutine) {
+    work->then_ = std::move(then);
+  } else {
+    await_and_call(std::move(work), std::move(then));
+  }
+}
+
+void work_state::check_readable() const {
+  if (!was_awaited_) throw std::logic_error{"an awaitable has no outcome yet: co_await it first"};
+  if (is_taken) {
+    throw std::logic_error{
+        "the outcome of this awaitable was already moved out; to read it more than once, co_await it as a variable, "
+        "and do not return it from a handler"};
+  }
+  if (exception) std::rethrow_exception(exception);
+}
+
+std::unique_ptr<envelope> done_signal(std::shared_ptr<work_state> state) {
+  return make_envelope<work_done_signal>(std::move(state));
+}
+
+}  // namespace muster::actor_kernel

@@ -1,0 +1,190 @@
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "muster/actor/actor_address.hpp"
+#include "muster/actor/executor.hpp"
+#include "muster/actor/kernel/guarded.hpp"
+#include "muster/cluster/core/ready.hpp"
+#include "muster/cluster/messaging/guest_quota.hpp"
+#include "muster/cluster/node_names.hpp"
+#include "muster/cluster/transport.hpp"
+#include "muster/links/sender.hpp"
+
+namespace muster::links {
+struct progress;
+}
+
+namespace muster::cluster {
+
+class inbound_codecs;
+
+/// The thread-safe link between this node's incarnation and one incarnation of a peer. Senders add their messages on
+/// their own threads, and the thread that reads a packet delivers that packet's messages. The node's actor writes the
+/// packets and decides when to give up; see `link_keeper`. Internal to this folder.
+class peer_link final : public std::enable_shared_from_this<peer_link> {
+ public:
+  struct setup {
+    actor_node self;
+    actor_node peer;
+    std::string address;
+    std::uint64_t cluster_key{0};
+    std::size_t held_bytes_max{0};
+    std::size_t message_bytes_max{0};  ///< the limit for an outgoing message
+    std::size_t batch_bytes_max{0};    ///< the limit for an incoming batch
+    duration timeout{};
+    actor_executor& clock;                         ///< supplies the time; not used after the link is closed
+    std::shared_ptr<const inbound_codecs> codecs;  ///< supplies the byte layouts of message types; may be null
+    /// Makes the node's actor call `flush`. That actor may run inline, on the calling thread.
+    std::function<void(std::shared_ptr<peer_link>)> wake;
+    std::unique_ptr<guests::quota> quota{};  ///< null unless the peer is a guest
+  };
+  enum class outcome : std::uint8_t {
+    accepted,
+    full,
+    unreachable,
+    old_peer,  ///< the peer's release does not support links; see old_route.hpp
+  };
+  /// The messages for this peer that `old_route` has queued at the node's actor.
+  struct old_queue {
+    std::atomic<std::size_t> waiting_bytes{0};
+    std::atomic<std::size_t> reserved_bytes{0};  ///< the space that these messages will take in the transport's queue
+  };
+
+  explicit peer_link(setup settings);
+  peer_link(const peer_link&) = delete;
+  peer_link& operator=(const peer_link&) = delete;
+  ~peer_link();
+
+  [[nodiscard]] const setup& settings() const noexcept { return setup_; }
+  [[nodiscard]] old_queue& queue_for_old_peer() noexcept { return old_queue_; }
+  /// True if the link is open and its peer runs 0.3.0 or 0.4.0. Requests on such a link carry no metadata, such as
+  /// their deadline (request_heading.hpp).
+  [[nodiscard]] bool lacks_records() const noexcept { return lacks_records_.load(std::memory_order_relaxed); }
+
+  [[nodiscard]] peer_release release() const noexcept { return release_.load(std::memory_order_relaxed); }
+  void set_release(peer_release known) noexcept { release_.store(known, std::memory_order_relaxed); }
+
+  [[nodiscard]] bool leads_to_guest() const noexcept { return setup_.quota != nullptr; }
+
+  // --- senders ---
+
+  /// Queues a message for the peer. Sets the message's `has_credit` if this node still has flow control credit for the
+  /// receiving actor.
+  [[nodiscard]] outcome send(links::message item, const links::ordering& order);
+  /// Sends a control message (a `link_notice`). Such messages have reserved capacity, and are accepted even if the peer
+  /// is unreachable.
+  outcome send_notice(const links::heading& to, byte_view content, const links::ordering& order = {});
+  /// Returns `accepted` if there is room for a message to this actor. The first call for an actor starts flow control
+  /// (`links::pace`) for it.
+  [[nodiscard]] outcome check_room(const actor_address& to);
+  [[nodiscard]] std::size_t held_bytes() const;
+
+  // --- readers ---
+
+  /// The result of delivering one batch of messages.
+  struct delivered {
+    std::vector<links::refusal> refusals{};
+    std::uint64_t count{0};  ///< the number of messages, not counting link notices
+    bool has_tell{false};    ///< the batch had a user's one-way message; see `link_traffic`
+    bool has_request{false};
+  };
+  /// Returns the packet inside `frame`, or nothing if the frame is not an incoming frame of this link.
+  [[nodiscard]] std::optional<byte_view> packet_in(byte_view frame) const noexcept;
+  /// Delivers a batch. `buffer` contains the batch if that has come in pieces, and is otherwise null.
+  using batch_handler = std::function<delivered(byte_view batch, const std::shared_ptr<const bytes>& buffer)>;
+  /// Calls `deliver` for each batch that is now in order. The calls of all threads are serialised.
+  void handle_packet(const links::packet& arrived, const batch_handler& deliver);
+  void handle_credit(std::string_view path, links::progress credit);
+  /// Compares the peer's shape (byte layout) of a message type with this node's. Returns true the first time that they
+  /// are found to be incompatible. Call it, and `is_incompatible`, only from the `deliver` callback of `handle_packet`.
+  bool handle_shape(std::string_view name, std::string_view shape);
+  [[nodiscard]] bool is_incompatible(std::string_view name) const { return incompatible_types_.contains(name); }
+  /// The numbers of the peer's asks that wait for an answer to this message. `request` may be null.
+  [[nodiscard]] std::vector<std::uint64_t> asks_of_peer(byte_view content,
+                                                        const actor_kernel::request_record* request) const;
+  /// Tells the peer to fail the asks that wait for an answer to a discarded message. Call it when a message that has no
+  /// `request_record` becomes a dead letter because its receiver has stopped.
+  void report_discarded(const links::heading& to, byte_view content);
+  /// Tells the peer that a message failed after the link had accepted it, for example during decoding in its receiver's
+  /// turn. Returns false if the report cannot be sent.
+  bool report_late_failure(const links::heading& to, std::vector<std::uint64_t> asks, delivery_failure reason,
+                           const std::string& cause = {});
+
+  // --- the node's actor ---
+
+  struct outgoing_packet {
+    shared_frame frame;
+    links::packet header;  ///< pass it to `handle_not_sent` if the transport refuses the frame
+  };
+  struct effects {
+    std::vector<outgoing_packet> packets{};
+    bool has_more{false};        ///< more packets are pending; call `flush` again, unless the transport has refused one
+    bool has_losses{false};      ///< messages were lost; call `take_losses`
+    bool needs_decision{false};  ///< messages wait until the caller finds out whether the peer supports links
+    bool starts_ticks{false};    ///< the link has become active; call `tick` periodically from now on
+    // Only `tick` sets the remaining fields.
+    bool ends_ticks{false};
+    bool has_timed_out{false};
+    link_traffic traffic{};
+  };
+  [[nodiscard]] effects flush(instant now);
+  [[nodiscard]] effects tick(instant now);
+  void handle_not_sent(const links::packet& header);
+  void handle_connection_lost();
+  [[nodiscard]] std::vector<links::loss> take_losses();
+
+  /// Opens the link, once the peer is known to support links.
+  void open(bool has_records);
+  /// Switches to `old_route`, because the peer does not support links. Returns the queued messages, none of which has
+  /// been sent.
+  [[nodiscard]] std::vector<links::loss> fall_back();
+  /// A link to a peer that has become unreachable gives up its messages, and accepts none until the peer is back.
+  void set_reachable(bool is_reachable);
+  /// Closes the link permanently, and gives up its messages.
+  void close();
+
+ private:
+  enum class mode : std::uint8_t { undecided, open, old_peer, closed };
+  struct cores;
+  struct shared_state {
+    std::unique_ptr<cores> parts;  ///< made on first use, because most pairs of nodes exchange no messages
+    mode current{mode::undecided};
+    bool is_reachable{true};
+    bool is_flush_requested{false};
+    bool is_ticking{false};
+    link_traffic traffic{};
+  };
+
+  /// Calls `change` under the lock, and then wakes the node's actor if it has work.
+  template <typename Change>
+  auto update(Change&& change);
+  void open(shared_state& locked, bool has_records);
+  void announce_shape(links::sender& out, std::string_view name) const;
+  [[nodiscard]] cores& cores_of(shared_state& locked) const;
+  [[nodiscard]] static bool has_work(const shared_state& locked) noexcept;
+  [[nodiscard]] effects poll(shared_state& locked, instant now) const;
+
+  const setup setup_;
+  const bytes outgoing_prefix_;  // the bytes that precede the packet in a frame
+  const bytes incoming_prefix_;
+  std::atomic<peer_release> release_{peer_release::unknown};
+  old_queue old_queue_;
+  std::atomic<bool> lacks_records_{false};  // written under the lock of `state_`
+  /// This lock is held during a delivery, which may send on any link. So it must not be taken while `state_` is locked,
+  /// and the node's actor never takes it.
+  actor_kernel::guarded<std::monostate> delivery_;
+  std::set<std::string, std::less<>> incompatible_types_;  // guarded by `delivery_`
+  actor_kernel::guarded<shared_state> state_;
+};
+
+}  // namespace muster::cluster

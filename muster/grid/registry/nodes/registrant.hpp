@@ -1,0 +1,21 @@
+#pragma once
+
+#include <string>
+
+#include "muster/grid/registry/state/published_state.hpp"
+#include "muster/grid/registry/state/registration.hpp"
+#include "muster/grid/trust/machine_book.hpp"
+
+/// Decides who may change a deployed server's registration if certificates have roles; see docs/reference/access.md.
+namespace muster::registry {
+
+/// Whether the caller's certificate is that of a machine of the grid.
+[[nodiscard]] bool is_machine(const registrant& caller, const trust::machine_book& machines);
+
+/// Checks that the caller may register or deregister an adapter of `server`. An empty `adapter` stands for the server's
+/// process object.
+[[nodiscard]] registration_outcome may_speak_for(const registrant& caller, const descriptor::server_entry& server,
+                                                 const std::string& adapter, const published_state& state,
+                                                 const trust::machine_book& machines);
+
+}  // namespace muster::registry

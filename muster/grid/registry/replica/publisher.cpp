@@ -1,0 +1,271 @@
+#include "muster/grid/registry/replica/publisher.hpp"
+
+#include <utility>
+#include <vector>
+
+namespace muster::registry {
+namespace {
+
+/// The instances of the built-in service `consul`, by replica name.
+std::map<std::string, service_instance> instances_of(const replica_list& list) {
+  std::map<std::string, service_instance> out;
+  for (const auto& replica : list.replicas) {
+    const auto endpoints = ip_endpoints_of(replica.published.client.view());
+    if (endpoints.empty()) continue;
+    out[replica.published.name] = {"consul", static_cast<std::uint16_t>(endpoints.front().port),
+                                   std::string{endpoints.front().host}, "consul"};
+  }
+  return out;
+}
+
+/// Whether this replica presents itself as the master, under the identity `Registry`. It must not if it knows of a
+/// replica with newer data: `icegridadmin` would log in here, regardless of where the locator points.
+bool is_shown_as_master(const replication::replica& replica) {
+  return replica.own_role() == replication::role::master && !replica.better_replica();
+}
+
+catalog::encoded_proxy better_replica_of(const replication::replica& replica) {
+  const auto& better = replica.better_replica();
+  return better ? client_endpoints_in(better->endpoints) : catalog::encoded_proxy{};
+}
+
+}  // namespace
+
+publisher::publisher(options settings, ports dependencies)
+    : instance_name_{std::move(settings.instance_name)},
+      name_{settings.own_report.published.name},
+      strand_{dependencies.strand},
+      driver_{dependencies.driver},
+      log_{dependencies.log},
+      wall_clock_ms_{std::move(dependencies.wall_clock_ms)},
+      directory_{std::move(settings.own_report)},
+      builtins_{std::make_shared<const locator::well_known>()},
+      services_{wall_clock_ms_(), settings.services} {
+  if (settings.is_moving) move_trouble_.emplace();
+}
+
+void publisher::start(observer on_published) {
+  on_published_ = std::move(on_published);
+  directory_.set_known(driver_.replica().known_replicas());
+  directory_.guess_last_master(/*was_slave=*/driver_.replica().meta().last_role == replication::role::slave);
+  republish();
+}
+
+void publisher::republish() {
+  const auto& replica = driver_.replica();
+  auto state = std::make_shared<published_state>();
+  state->view.state = driver_.machine().published();
+  state->view.builtins = builtins_;
+  state->view.activity = nodes_.activity;
+  state->nodes = nodes_;
+  state->own_report = directory_.own();
+  state->replicas = directory_.active();
+  state->role = replica.own_role();
+  state->is_serving = driver_.is_serving();
+  state->accepts_changes = replica.accepts_changes();
+  state->is_cut_off = replica.is_cut_off();
+  state->is_outdated = replica.is_outdated();
+  state->better_replica = better_replica_of(replica);
+  state->members = directory().members();
+  if (state->role == replication::role::master) {
+    // A read-only master counts as the master. One that has stepped down, or may have been replaced, does not.
+    if (state->accepts_changes || replica.current_phase() == replication::phase::read_only) state->master_name = name_;
+  } else if (const auto master = replica.current_master()) {
+    state->master_name = master->name;
+  }
+  directory_.set_master(state->master_name);
+  state->last_master_name = directory_.last_master_name();
+  state->phase = replica.current_phase();
+  state->term = replica.history().terms.current();
+  for (const auto& [term, first] : replica.history().terms.steps()) {
+    if (term.is_begun_by_copy() || term.origin() == replication::term_origin::decision) {
+      state->past.last_forced_term = term.number;
+    }
+  }
+  state->serial = replica.history().last;
+  state->past.is_lost = replica.meta().lost.has_value();
+  state->past.is_just_restored = replica.is_just_restored();
+  state->past.awaits_role = replica.has_database() && !replica.meta().last_role;
+  state->past.awaits_founding = replica.awaits_founding();
+  const auto last = current();
+  state->past.is_unconfirmed =
+      !last || (last->past.is_unconfirmed && last->term == state->term && state->replicas->replicas.size() <= 1);
+  state->trouble = replica.trouble();
+  state->problems = tracker_.current();
+  // Update the services immediately instead of at the end of the turn, so that a caller can read its own registration.
+  if (state->is_serving) update_services(*state);
+  state->services = services_.current();
+  state->knows_services = knows_services_;
+  state->cluster = cluster_;
+  state->is_moving = move_trouble_.has_value();
+  is_examined_ = false;
+  problems_.log_new(state->view.state, log_);
+  on_published_(*state);
+  current_.store(std::move(state), std::memory_order_release);
+}
+
+void publisher::update_services(published_state& state) {
+  services::view_inputs inputs{state.view.state, nodes_, cluster_ ? cluster_->offers : decltype(cluster_->offers){},
+                               agents_, replica_instances_};
+  if (kept_.add_to(inputs.stored, inputs.grid)) {
+    state.view_with_kept =
+        std::make_shared<const locator::view>(locator::view{inputs.stored, builtins_, inputs.grid.activity});
+  }
+  services_.update(std::move(inputs), wall_clock_ms_());
+  for (const auto& entry : services_.poll_events()) log_.write(entry);
+}
+
+void publisher::republish_if_trouble_changed() {
+  const auto& replica = driver_.replica();
+  const auto state = current();
+  const bool is_master = is_shown_as_master(replica);
+  if (const auto* own = directory_.active()->find(name_); own != nullptr && own->published.is_master != is_master) {
+    return republish_replicas();
+  }
+  if (replica.is_outdated() != state->is_outdated || better_replica_of(replica) != state->better_replica ||
+      replica.trouble() != state->trouble || replica.accepts_changes() != state->accepts_changes ||
+      replica.is_cut_off() != state->is_cut_off) {
+    republish();
+  }
+}
+
+void publisher::show_stall(std::shared_ptr<const published_state> seen, const std::string& successor) {
+  auto state = std::make_shared<published_state>(*seen);
+  state->is_stalled = true;
+  state->trouble = fmt::format("'{}' is stuck, probably in a write to its disk", name_);
+  if (!successor.empty()) {
+    if (successor == name_ || successor == seen->master_name) return;
+    std::vector<locator::active_replica> replicas;
+    for (const auto& replica : seen->replicas->replicas) {
+      replicas.emplace_back(replica.published).is_master = replica.published.name == successor;
+    }
+    state->view.builtins = locator::well_known::make(instance_name_, name_, replicas, /*last_master=*/nullptr);
+    state->role = replication::role::slave;
+    state->phase = replication::phase::stepped_down;
+    state->accepts_changes = false;
+    state->is_outdated = true;
+    state->view_with_kept.reset();
+    if (const auto* master = seen->replicas->find(successor)) state->better_replica = master->published.client;
+    state->master_name = state->last_master_name = successor;
+    state->trouble += fmt::format(", and '{}' has taken over", successor);
+  }
+  constexpr auto kind = problems::kind::disk_failing;
+  state->problems.set(
+      catalog::ref<problems::problem>{new problems::problem{problems::problem::key_of(kind, "replica", name_),
+                                                            {kind, "replica " + state->trouble},
+                                                            "replica",
+                                                            name_,
+                                                            wall_clock_ms_()}});
+  current_.compare_exchange_strong(seen, std::move(state));
+}
+
+result<void> publisher::check_all_run(catalog::release needed) { return directory().check_all_run(needed, *current()); }
+
+const replica_directory& publisher::directory() {
+  directory_.set_known(driver_.replica().known_replicas());
+  return directory_;
+}
+
+local_status publisher::local() {
+  const auto& replica = driver_.replica();
+  local_status out{replica.trouble(), replica.has_storage_trouble(), lost_address_};
+  if (!directory().has_inactive()) return out;
+  for (const auto& slave : replica.status().slaves) out.connected_slaves.push_back(slave.name);
+  return out;
+}
+
+void publisher::list_replicas(std::function<void(const replica_directory::views&, const replication::status&)> done) {
+  if (const auto state = current(); state->is_stalled) {
+    replication::status status;
+    status.role = state->role;
+    status.master_name = state->master_name;
+    if (!state->term.is_none()) status.history.terms.begin(state->term, replication::serial{1});
+    return done({{.name = name_, .condition = state->own_report->condition}}, status);
+  }
+  strand_.post([this, done = std::move(done)] {
+    done(directory_.listed_views(*current(), local()), driver_.replica().status());
+  });
+}
+
+void publisher::confirm_services() {
+  if (knows_services_ || !driver_.is_serving()) return;
+  for (const auto& node : nodes_.activity.nodes) {
+    if (node.presence == locator::node_presence::awaited) return;
+  }
+  knows_services_ = true;
+  republish();
+}
+
+void publisher::update_problems() {
+  if (is_examined_) return;
+  const auto state = current();
+  // Leave out the applications until this replica serves. No node connects before then, so all their nodes would be
+  // reported as down.
+  problems::observed_state observed{state->is_serving ? state->view.state : catalog::state{},
+                                    nodes_,
+                                    directory_.examined_views(*state, local()),
+                                    state->services,
+                                    lost_agents_,
+                                    state->is_serving ? move_trouble_ : std::nullopt};
+  for (const auto& entry : tracker_.update(std::move(observed), wall_clock_ms_())) log_.write(entry);
+  if (!state->problems.is_same_as(tracker_.current())) republish();
+  is_examined_ = true;
+}
+
+void publisher::set_move_trouble(std::string trouble) {
+  strand_.post([this, trouble = std::move(trouble)] {
+    if (std::exchange(move_trouble_, trouble) != trouble) is_examined_ = false;
+  });
+}
+
+void publisher::set_lost_agents(const agents::lost_agents& lost) {
+  if (lost.is_same_as(lost_agents_)) return;
+  lost_agents_ = lost;
+  is_examined_ = false;
+}
+
+void publisher::set_lost_address(std::string address) {
+  strand_.post([this, address = std::move(address)] {
+    lost_address_ = address;
+    is_examined_ = false;
+  });
+}
+
+void publisher::set_report(replica_report own) {
+  directory_.set_own(std::move(own));
+  republish_replicas();
+}
+
+void publisher::set_nodes(const deployment::grid_state& nodes) {
+  nodes_ = nodes;
+  republish();
+}
+
+void publisher::set_cluster(std::shared_ptr<const services::cluster_state> cluster) {
+  strand_.post([this, cluster = std::move(cluster)] {
+    cluster_ = cluster;
+    republish();
+  });
+}
+
+void publisher::set_agents(const catalog::named_map<catalog::hosted>& agents) {
+  if (agents.is_same_as(agents_)) return;
+  agents_ = agents;
+  republish();
+}
+
+void publisher::set_replicas(std::shared_ptr<const replication::replica_set> replicas) {
+  replica_set_ = std::move(replicas);
+  for (const auto& entry : directory_.update_active(replica_set_.get(), is_shown_as_master(driver_.replica()))) {
+    log_.write(entry);
+  }
+  std::vector<locator::active_replica> active;
+  for (const auto& replica : directory_.active()->replicas) active.push_back(replica.published);
+  replica_instances_ = instances_of(*directory_.active());
+  const auto* last_master = directory().find_known(directory_.last_master_name());
+  builtins_ = locator::well_known::make(instance_name_, name_, active,
+                                        last_master != nullptr ? &last_master->published : nullptr);
+  republish();
+}
+
+}  // namespace muster::registry

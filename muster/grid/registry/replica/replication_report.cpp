@@ -1,0 +1,57 @@
+#include "muster/grid/registry/replica/replication_report.hpp"
+
+#include <algorithm>
+
+namespace muster::registry {
+namespace {
+
+/// Returns a replica's client endpoints, or its internal endpoints if it has no client endpoints yet.
+std::string format_endpoints(byte_view encoded) {
+  const auto report = decode_replica_report(encoded);
+  if (!report) return {};
+  const auto& published = report->published;
+  return catalog::endpoints_text((published.client.is_null() ? published.internal : published.client).view());
+}
+
+bool cannot_rejoin(byte_view encoded) {
+  const auto report = decode_replica_report(encoded);
+  return report && !report->condition.version.empty() &&
+         !catalog::is_at_least(report->condition.version, catalog::release_with::rejoin);
+}
+
+bool is_short_of_room(byte_view encoded) {
+  const auto report = decode_replica_report(encoded);
+  return report && report->condition.disk.fault != node_protocol::disk_fault::none;
+}
+
+}  // namespace
+
+void add_report_readers(replication::options& options) {
+  options.format_endpoints = format_endpoints;
+  options.is_short_of_room = is_short_of_room;
+  options.cannot_rejoin = cannot_rejoin;
+}
+
+void describe_replication(replica_report& report, const replication_driver& driver, const replica_directory& replicas,
+                          instant now) {
+  const auto& core = driver.replica();
+  report.refuses_changes = core.current_phase() == replication::phase::serving &&
+                           (!core.can_acknowledge(now) || report.condition.has_failing_disk());
+  report.disputes = core.open_disputes(now);
+  report.undecided_tail = driver.undecided_tail();
+  report.slaves.clear();
+  report.full_slaves.clear();
+  const auto& own_name = report.published.name;
+  if (core.own_role() == replication::role::slave && core.has_storage_trouble()) report.full_slaves.push_back(own_name);
+  if (!core.accepts_changes()) return;
+  report.slaves = core.recent_refusals(now);
+  for (const auto& known : core.known_replicas()) {
+    if (known.name != own_name) report.slaves.try_emplace(known.name);
+    const auto* last = replicas.active()->find(known.name) == nullptr ? replicas.find_known(known.name) : nullptr;
+    if (last != nullptr && std::ranges::count(last->full_slaves, known.name) != 0) {
+      report.full_slaves.push_back(known.name);
+    }
+  }
+}
+
+}  // namespace muster::registry

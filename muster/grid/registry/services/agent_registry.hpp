@@ -1,0 +1,89 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+#include "muster/base/executor.hpp"
+#include "muster/grid/registry/nodes/node_registry.hpp"
+#include "muster/grid/registry/replica/publisher.hpp"
+#include "muster/grid/registry/services/roster_keeper.hpp"
+#include "muster/grid/registry/services/waker.hpp"
+#include "muster/grid/services/agents/hub.hpp"
+
+namespace muster::registry {
+
+/// An HTTP request that an agent has forwarded to this replica. Any thread may use it.
+struct agent_call {
+  agents::http_call request;
+  /// Sends the response to the agent, without blocking. Call it once for each event of a stream, and then once with the
+  /// final answer.
+  std::function<void(agents::http_answer)> answer;
+  std::shared_ptr<const std::atomic<bool>> is_open;  ///< false once the agent no longer awaits the answer
+};
+
+/// Serves the agents that are connected to this replica, by driving the `agents::hub`. Use it only on the replica's
+/// strand.
+class agent_registry {
+ public:
+  struct ports {
+    executor& strand;
+    event_log& log;
+    registry::publisher& publisher;
+    node_registry& nodes;
+    registry::waker& waker;
+    std::function<std::int64_t()> wall_clock_ms;
+  };
+
+  agent_registry(const std::string& replica_name, const config::service_settings& settings,
+                 std::vector<std::string> arbiter_endpoints, duration session_timeout, kept_file file,
+                 const ports& dependencies);
+
+  /// Sets the handler of the agents' HTTP requests. Call it before the replica starts. `take` must not block.
+  void offer_routes(std::function<void(agent_call)> take) { routes_ = std::move(take); }
+
+  /// Starts the period in which this replica waits for agents to connect, unless `is_new_grid`. Call it when the
+  /// replica begins to serve.
+  void handle_serving(bool is_new_grid) {
+    hub_.handle_serving(is_new_grid, ports_.strand.now(), old_sessions_end_, roster_.expected());
+  }
+  void handle_session(const agents::session_event& happened) { hub_.handle_session(happened, ports_.strand.now()); }
+  /// Publishes what the agents have reported in this turn.
+  void publish();
+  /// Sends the changes of the published state to the agents.
+  void serve();
+  /// Makes all replicas forget a missing agent. Fails with `not_found`, or with `conflict` while the agent answers or a
+  /// server is deployed on it. Any thread may call it.
+  void retire(const std::string& name, std::function<void(const result<void>&)> done);
+
+  [[nodiscard]] roster_keeper& roster() noexcept { return roster_; }
+  [[nodiscard]] bool awaits_agents() const noexcept { return hub_.reports().awaits_agents(); }
+  [[nodiscard]] instant next_deadline() const noexcept { return hub_.next_deadline(); }
+
+ private:
+  using call_key = std::pair<agents::link_id, std::uint64_t>;
+
+  void update_facts(const published_state& state);
+  void begin_call(agents::link_id link, agents::http_call call);
+  void cancel_calls(agents::link_id link, std::uint64_t id);
+
+  const ports ports_;
+  /// The time by which all nodes have noticed a reboot of this machine, because their old sessions have timed out. It
+  /// equals the session timeout, since the monotonic clock starts at zero at boot.
+  const instant old_sessions_end_;
+  agents::hub hub_;
+  roster_keeper roster_;
+  agents::grid_facts facts_;
+  // The inputs from which `facts_` was last computed.
+  catalog::token_map tokens_;
+  std::shared_ptr<const replica_list> replicas_;
+  std::string master_name_;
+  std::function<void(agent_call)> routes_;
+  std::map<call_key, std::shared_ptr<std::atomic<bool>>> open_calls_;
+};
+
+}  // namespace muster::registry

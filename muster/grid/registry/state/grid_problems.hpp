@@ -1,0 +1,20 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "muster/grid/registry/state/published_state.hpp"
+
+namespace muster::registry {
+
+struct grid_problem {
+  problems::reported_problem problem;
+  std::vector<std::string> replicas;  ///< those that have found it, sorted
+  bool is_found_here{false};
+};
+
+/// The problems that this replica has found, and those that the other active replicas report, each once. Causes come
+/// before their consequences. Without a master, the other replicas' reports may be old, and are left out.
+[[nodiscard]] std::vector<grid_problem> grid_problems_of(const published_state& state);
+
+}  // namespace muster::registry
