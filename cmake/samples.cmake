@@ -1,7 +1,7 @@
 # Builds each whole program in the README and in three guides as bin/sample-<page>-<number>.
 # samples.py and test_tutorial.py in tests/integration run them. The README's is bin/greeter, which ./dev run builds.
 add_custom_target(muster_samples)
-foreach(page README docs/guide/receptionist docs/guide/actors docs/guide/guests)
+foreach(page README docs/guide/receptionist docs/guide/actors docs/guide/clusters)
   set(path ${PROJECT_SOURCE_DIR}/${page}.md)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${path})
   file(READ ${path} text)

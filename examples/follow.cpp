@@ -1,5 +1,5 @@
 // follow: registers a port at the agent on this machine, and prints where another service can be reached. It has no
-// actors. A line of input makes it look the service up; Ctrl-D ends the program. See docs/guide/client.md.
+// actors. A line of input makes it look the service up; Ctrl-D ends the program. See docs/guide/services.md.
 //
 //   example-follow OFFERED PORT FOLLOWED
 #include <cstdlib>

@@ -1,6 +1,6 @@
 // offer: a tiny web server that offers its port as a service, and prints where another service can be reached. It
 // wakes that service if it sleeps. A line of input stops the server, and Ctrl-D ends the program. See
-// docs/guide/client.md.
+// docs/guide/services.md.
 //
 //   example-offer OFFERED FOLLOWED                through the agent on this machine
 //   example-offer OFFERED FOLLOWED --seed ...     through replicas of the registry, which are in that seed's cluster

@@ -1,5 +1,5 @@
 // shop: copies of a program that find each other through the agent, with no seed typed in. Each has a till, and prints
-// the nodes whose tills it knows. See docs/guide/client.md.
+// the nodes whose tills it knows. See docs/guide/services.md.
 //
 //   muster run shop --copies 5 -- example-shop --listen '*:{port}' --seed service:shop
 //   example-shop shop --listen '*:4070' --seed service:shop        started in another way, it registers itself

@@ -1,5 +1,5 @@
 // traced: one request passes three processes, and each prints its span of the trace. The article "caviar" makes the
-// stock's handler block, so that you can find it in the log and with --cluster.http. See docs/guide/observing.md.
+// stock's handler block, so that you can find it in the log and with --cluster.http. See docs/guide/clusters.md.
 //
 //   example-traced stock --name stock --listen 127.0.0.1:4076 --cluster.http=127.0.0.1:9090
 //   example-traced orders --name orders --seed 127.0.0.1:4076

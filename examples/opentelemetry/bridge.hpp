@@ -1,6 +1,6 @@
 #pragma once
 
-// Joins OpenTelemetry's active span and Muster's trace. Copy this file into your program; see docs/guide/observing.md.
+// Joins OpenTelemetry's active span and Muster's trace. Copy this file into your program; see docs/guide/clusters.md.
 
 #include <opentelemetry/context/runtime_context.h>
 #include <opentelemetry/trace/context.h>

@@ -17,7 +17,7 @@
 namespace muster {
 
 /// Identifies the trace and the parent span of a piece of work (W3C Trace Context, level 1). See
-/// docs/guide/observing.md.
+/// docs/guide/clusters.md.
 struct trace_context {
   /// If `state` exceeds this size, only the entries that fit are passed on.
   static constexpr std::size_t state_bytes_max = 512;

@@ -16,7 +16,7 @@
 #include "muster/base/service_instance.hpp"
 
 /// Offers and follows services through the agent on this machine, or through any server of Consul's interface. It needs
-/// no actors. Programs link muster::client; see docs/guide/client.md.
+/// no actors. Programs link muster::client; see docs/guide/services.md.
 namespace muster::client {
 
 class agent_link;

@@ -111,7 +111,7 @@ struct options {
   /// entity from another host.
   bool holds_readiness{false};
   /// The node is a *guest*: it calls the cluster's actors through one of its seeds, but is not a member. Its name gets
-  /// a random suffix. See docs/guide/guests.md.
+  /// a random suffix. See docs/guide/clusters.md.
   bool guest{false};
   /// How many guests may be connected to this member. With 0 it admits none, but its actors still answer the guests of
   /// other members.

@@ -9,7 +9,7 @@
 #include "muster/receptionist/receptionist.hpp"
 
 /// Lets actors register instances of the grid's services, and follow any service. It works through the agent
-/// (muster/client/discovery.hpp) or through replicas that have joined this cluster. See docs/guide/client.md.
+/// (muster/client/discovery.hpp) or through replicas that have joined this cluster. See docs/guide/services.md.
 namespace muster::discovery {
 
 /// The instances of a service that pass their health checks, sorted by id. It does not matter how they were registered.

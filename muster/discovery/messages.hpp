@@ -12,7 +12,7 @@
 #include "muster/message/sendable.hpp"
 #include "muster/receptionist/service_key.hpp"
 
-/// The messages between a program's *agent* and a replica's *gateway* (docs/internals/protocols/services.md). Any
+/// The messages between a program's *agent* and a replica's *gateway* (docs/internals/protocols/agents.md). Any
 /// message may be lost. So an agent repeats its `agent_state`, from which the gateway sees what to request or resend.
 namespace muster::discovery {
 

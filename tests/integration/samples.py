@@ -72,14 +72,14 @@ class SamplesTest(unittest.TestCase):
             self.assertEqual(process.returncode, 0)
 
     def test_the_guest_calls_the_first_program(self):
-        result = run(sample("guests"), "--seed", self.start_greeter()[1])
+        result = run(sample("clusters"), "--seed", self.start_greeter()[1])
         self.assertEqual((result.returncode, result.stdout), (0, "Hello, guest\n"), result.stderr)
 
     def test_a_wrong_seed_does_not_abort_a_program(self):
         closed = self.enterContext(socket.socket())
         closed.bind(("127.0.0.1", 0))
         options = ["--guest", "--seed", f"127.0.0.1:{closed.getsockname()[1]}"]
-        for process in [self.start(sample("guests", number), *options) for number in (1, 2)]:
+        for process in [self.start(sample("clusters", number), *options) for number in (1, 2)]:
             self.assertRegex(process.communicate(timeout=PATIENCE_S)[1], "(?m)^error: .*no seed admits this guest")
             self.assertEqual(process.returncode, 1)
 
@@ -96,7 +96,7 @@ class SamplesTest(unittest.TestCase):
         address = re.fullmatch(r"\S+ listens: (.*)\n", printer.stderr.readline())[1]
         self.assertEqual(printer.stdout.readline(), "a test page\n")
         for is_printer_killed in (False, True):
-            job = self.enterContext(subprocess.Popen([sample("guests", 2), "--seed", address], stdin=subprocess.PIPE,
+            job = self.enterContext(subprocess.Popen([sample("clusters", 2), "--seed", address], stdin=subprocess.PIPE,
                                                      stderr=subprocess.PIPE, text=True))
             print("first", file=job.stdin, flush=True)
             self.assertEqual(printer.stdout.readline(), "first\n")

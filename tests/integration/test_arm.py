@@ -14,7 +14,7 @@ from support.proxies import fetch
 ROOT = os.environ["MUSTER_ARM_ROOT"]
 BUILD = Path(os.environ["MUSTER_BUILD"]) / "arm"
 QEMU = ("qemu-aarch64", "-L", "/usr/aarch64-linux-gnu", "-E", f"LD_LIBRARY_PATH={ROOT}/usr/lib/aarch64-linux-gnu")
-GREETER, GUEST = "sample-receptionist-1", "sample-guests-1"
+GREETER, GUEST = "sample-receptionist-1", "sample-clusters-1"
 SETTINGS = {
     "CMAKE_SYSTEM_NAME": "Linux", "CMAKE_SYSTEM_PROCESSOR": "aarch64", "CMAKE_CXX_COMPILER": "aarch64-linux-gnu-g++",
     "CMAKE_CROSSCOMPILING_EMULATOR": ";".join(QEMU), "CMAKE_FIND_ROOT_PATH": ROOT,

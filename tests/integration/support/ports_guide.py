@@ -1,4 +1,4 @@
-"""The samples of the guide to named ports."""
+"""The samples with named ports in the guide to services."""
 
 import re
 import shlex
@@ -7,7 +7,9 @@ import shutil
 from support.installed import SOURCES
 from support.nodes import BINARIES
 
-GUIDE = dict(re.findall(r"(?s)```(\w+)\n(.*?)```", (SOURCES / "docs/guide/ports-and-zones.md").read_text("utf-8")))
+SECTIONS = [section for section in (SOURCES / "docs/guide/services.md").read_text("utf-8").split("\n## ")
+            if section.startswith(("Named ports\n", "Form a cluster without listing seeds\n"))]
+GUIDE = dict(re.findall(r"(?s)```(\w+)\n(.*?)```", "".join(SECTIONS)))
 
 
 def run_shop(test, *options, seed="service:shop", status=0):

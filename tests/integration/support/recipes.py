@@ -6,12 +6,13 @@ from pathlib import Path
 
 from support.run_test import PLAIN_WEB, RunTest
 
-PAGE = Path(__file__).resolve().parents[3] / "docs/guide/proxies.md"
-BLOCKS = re.findall(r"^```\w+\n(.*?)^```", PAGE.read_text("utf-8"), re.DOTALL | re.MULTILINE)
+PAGE = Path(__file__).resolve().parents[3] / "docs/guide/services.md"
+SECTION = PAGE.read_text("utf-8").split("\n## Resolvers and proxies\n")[1].split("\n## ")[0]
+BLOCKS = re.findall(r"^```\w+\n(.*?)^```", SECTION, re.DOTALL | re.MULTILINE)
 
 
 def recipe(start, replacements=None):
-    """The page's only block that starts with this text. Each text that is to be replaced must be in it."""
+    """The section's only block that starts with this text. Each text that is to be replaced must be in it."""
     [block] = [block for block in BLOCKS if block.startswith(start)]
     for old, new in (replacements or {}).items():
         assert old in block, f"the block lacks {old!r}:\n{block}"
