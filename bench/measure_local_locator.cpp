@@ -45,11 +45,11 @@ machine_in_grid start_machine(context& env, product contender) {
 }
 
 /// Returns the milliseconds until the server has answered, or until the client has given up.
-double first_call_ms(const Ice::CommunicatorPtr& client, std::chrono::milliseconds patience) {
+double first_call_ms(const Ice::CommunicatorPtr& client, std::chrono::milliseconds timeout) {
   const auto server = client->stringToProxy("nobody@" + adapter_name(0));
   const auto start = clock::now();
   try {
-    server->ice_invocationTimeout(static_cast<int>(patience.count()))->ice_ping();
+    server->ice_invocationTimeout(static_cast<int>(timeout.count()))->ice_ping();
   } catch (const Ice::ObjectNotExistException&) {  // the server has no servants
   } catch (const Ice::InvocationTimeoutException&) {
   }

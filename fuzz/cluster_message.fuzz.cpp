@@ -15,9 +15,9 @@
 #include "muster/cluster/wire/link_greeting.hpp"
 #include "muster/cluster/wire/link_notices.hpp"
 #include "muster/cluster/wire/old_requests.hpp"
-#include "muster/cluster/wire/request_heading.hpp"
+#include "muster/cluster/wire/request_header.hpp"
 #include "muster/gossip/message_codec.hpp"
-#include "muster/links/pace.hpp"
+#include "muster/links/credit_window.hpp"
 #include "muster/membership/message_codec.hpp"
 
 namespace fuzz_cluster_message {

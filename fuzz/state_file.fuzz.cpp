@@ -11,7 +11,7 @@
 #include "muster/grid/node/protocol/message_codec.hpp"
 #include "muster/grid/services/agents/messages.hpp"
 #include "muster/grid/services/agents/roster.hpp"
-#include "muster/grid/trust/machine_book.hpp"
+#include "muster/grid/trust/machine_table.hpp"
 #include "muster/grid/trust/revocations.hpp"
 
 namespace fuzz_state_file {
@@ -30,9 +30,9 @@ void run(const std::uint8_t* data, std::size_t size) {
     if (const auto opened = envelope::open(file)) std::ignore = muster::local_locator::answer_table{*opened}.encode();
   }
   constexpr std::int64_t now_ms = 1'800'000'000'000;
-  std::ignore = muster::agents::decode_stored_knowledge(input);
+  std::ignore = muster::agents::decode_stored_snapshot(input);
   std::ignore = muster::agents::roster{/*forget_after=*/std::chrono::hours{1}, input, now_ms}.encode(now_ms);
-  std::ignore = muster::trust::machine_book{input}.encode();
+  std::ignore = muster::trust::machine_table{input}.encode();
   std::ignore = muster::trust::decode_revocations(input);
 }
 

@@ -8,7 +8,7 @@
  * These abstractions keep the number of states small:
  * - A log is a set of unique changes. A prefix is a subset, and the last serial is the size of the set.
  * - The record has no version. Versions never repeat, so a successful write cancels all other writes in flight.
- * - A write that is based on an outdated read fails, so reading the record and sending a write are one step.
+ * - A write that is based on a stale read fails, so reading the record and sending a write are one step.
  * - A claim may take effect at any moment, so it needs no state while it is in flight.
  * - Sessions have no state. A slave may follow any master whose term is not lower than its own.
  * - A master learns at once what a slave has stored, but may act on it at any later time.

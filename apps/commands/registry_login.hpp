@@ -40,9 +40,9 @@ class registry_login {
     if (kind == change) {
       has_sent_change_ = true;
     } else if (const auto current = open().value_or(nullptr)) {
-      const bool is_patient = has_sent_change_;
-      auto answer = current->await(is_patient ? read : hasty_read, call);
-      if (answer || !is_lost(answer.error()) || (is_patient && current->watch.has_given_up())) return answer;
+      const bool waits_long = has_sent_change_;
+      auto answer = current->await(waits_long ? read : hasty_read, call);
+      if (answer || !is_lost(answer.error()) || (waits_long && current->watch.has_given_up())) return answer;
       close(current);
     }
     return open().and_then([&](const auto& current) { return current->await(kind, call); });

@@ -115,7 +115,7 @@ result<std::unique_ptr<os::http_server>> agent_process::start_http(const config:
   pages.try_emplace("/health", [this] { return health(); });
   pages.try_emplace("/health?writable", [this] {
     auto answer = health();
-    if (!driver_.current()->picture.knows_master) answer.status = 503;
+    if (!driver_.current()->snapshot.knows_master) answer.status = 503;
     return answer;
   });
   const auto* property = wanted.uses_tls ? "Muster.Agent.Https.Endpoint" : "Muster.Agent.Http.Endpoint";

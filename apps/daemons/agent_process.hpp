@@ -6,7 +6,7 @@
 
 #include "apps/daemons/node_driver.hpp"
 #include "apps/daemons/registry_process.hpp"
-#include "muster/grid/agent/agent_door.hpp"
+#include "muster/grid/agent/agent_front_end.hpp"
 #include "muster/grid/agent/dns_backend.hpp"
 #include "muster/grid/agent/machine_watch.hpp"
 #include "muster/grid/daemon/settings/node_settings.hpp"

@@ -254,7 +254,7 @@ std::vector<std::shared_ptr<Ice::LocatorPrx>> node_driver::replica_locators(std:
   // the replicas.
   std::ranges::sort(replicas, {}, [&](const grid_node::replica_contact& replica) {
     const auto& name = replica.address.name;
-    return std::tuple{replica.is_outdated, replica.is_silent, name != preferred,
+    return std::tuple{replica.is_stale, replica.is_silent, name != preferred,
                       std::hash<std::string>{}(settings_.name + name)};
   });
   std::vector<std::shared_ptr<Ice::LocatorPrx>> out;

@@ -19,7 +19,7 @@
 #include "muster/grid/local_locator/server.hpp"
 #include "muster/grid/node/node.hpp"
 #include "muster/grid/node/processes/server_host.hpp"
-#include "muster/grid/node/recollection.hpp"
+#include "muster/grid/node/recovered_state.hpp"
 #include "muster/grid/registry/probes/check_runner.hpp"
 #include "muster/grid/registry/probes/condition_watch.hpp"
 #include "muster/os/strand.hpp"
@@ -136,7 +136,7 @@ class node_driver {
   instant next_locator_search_{};
 
   prng random_;
-  grid_node::recollection found_;
+  grid_node::recovered_state found_;
   std::atomic<std::shared_ptr<const grid_node::grid_view>> view_{std::make_shared<const grid_node::grid_view>()};
   std::optional<grid_node::node> core_;
   /// Inputs that arrive before the node's state machine exists, such as the exit of a server that the previous node

@@ -41,9 +41,9 @@ constexpr std::chrono::seconds deploy_retry_delay{1};
 constexpr std::chrono::seconds replica_retry_delay{30};
 /// How long each step of a shutdown may take. The servers' jobs get less than the 5 s for which the replicas wait for a
 /// reload, so that one server's files do not take the other servers out of service.
-constexpr std::chrono::seconds jobs_patience{3};
-constexpr std::chrono::seconds replica_patience{30};
-using node_protocol::disk_patience;
+constexpr std::chrono::seconds jobs_timeout{3};
+constexpr std::chrono::seconds replica_timeout{30};
+using node_protocol::disk_timeout;
 
 /// Before a reload: fails if this binary cannot read the data that the running daemon has stored. A corrupt state file
 /// is ignored, because a daemon starts without it anyway.
@@ -104,28 +104,28 @@ node_process::~node_process() {
   if (registry_) registry_->leave_rollouts();
   if (agent_) agent_->driver().announce_shutdown();
   driver_.stop();
-  close_within(jobs_patience, "the servers' files", [this] { driver_.finish_jobs(); });
+  close_within(jobs_timeout, "the servers' files", [this] { driver_.finish_jobs(); });
   // Stop the local locator after the servers, because they use it while they shut down.
-  const bool is_agent_closed = close_within(disk_patience, "the files of the agent or the local locator", [this] {
+  const bool is_agent_closed = close_within(disk_timeout, "the files of the agent or the local locator", [this] {
     if (locator_) locator_->stop(handed_over_);
     agent_.reset();
   });
   // The inspector destroys the communicator, which the agent and the local locator use.
   if (is_agent_closed) {
-    close_within(disk_patience, "a file read or a connection", [this] { inspector_.close(); });
+    close_within(disk_timeout, "a file read or a connection", [this] { inspector_.close(); });
     // The registry calls `driver_`, so destroy it first.
-    close_within(replica_patience, "the replica", [this] { registry_.reset(); });
+    close_within(replica_timeout, "the replica", [this] { registry_.reset(); });
   }
   if (!has_abandoned_step_) return;
   const bool is_clean_stop = lifetime_.ends_within(/*timeout=*/{}) && lifetime_.wait().empty();
   std::_Exit(is_clean_stop ? EXIT_SUCCESS : EXIT_FAILURE);
 }
 
-bool node_process::close_within(duration patience, std::string_view part, std::function<void()> step) {
+bool node_process::close_within(duration timeout, std::string_view part, std::function<void()> step) {
   const auto work = std::make_shared<std::packaged_task<void()>>(std::move(step));
   const auto done = work->get_future();
   if (!closing_threads_.start([work] { (*work)(); })) (*work)();
-  if (done.wait_for(patience) == std::future_status::ready) return true;
+  if (done.wait_for(timeout) == std::future_status::ready) return true;
   log_.write(event{severity::warning, "shutdown_step_abandoned"}.with(
       "message", fmt::format("the daemon no longer waits for {}; check the disks and network mounts", part)));
   has_abandoned_step_ = true;
@@ -136,13 +136,13 @@ os::passed_sockets node_process::hand_over() {
   lifetime_.on_certificate_question(nullptr);
   if (registry_) registry_->leave_rollouts();
   if (agent_) handed_over_ = agent_->hand_over();
-  if (locator_) close_within(disk_patience, "the local locator's files", [this] { locator_->stop(handed_over_); });
+  if (locator_) close_within(disk_timeout, "the local locator's files", [this] { locator_->stop(handed_over_); });
   // Stop the agent before the node closes its sessions. Otherwise the agent would record that it has lost its replicas.
-  if (agent_) close_within(disk_patience, "the agent's files", [this] { agent_->driver().stop(/*is_reload=*/true); });
+  if (agent_) close_within(disk_timeout, "the agent's files", [this] { agent_->driver().stop(/*is_reload=*/true); });
   driver_.hand_over();
-  if (!has_abandoned_step_) close_within(disk_patience, "the agent", [this] { agent_.reset(); });
-  if (!has_abandoned_step_) close_within(replica_patience, "the replica", [this] { registry_.reset(); });
-  close_within(jobs_patience, "the servers' files", [this] { driver_.finish_jobs(); });
+  if (!has_abandoned_step_) close_within(disk_timeout, "the agent", [this] { agent_.reset(); });
+  if (!has_abandoned_step_) close_within(replica_timeout, "the replica", [this] { registry_.reset(); });
+  close_within(jobs_timeout, "the servers' files", [this] { driver_.finish_jobs(); });
   return std::move(handed_over_);
 }
 
@@ -387,7 +387,7 @@ void node_process::greet() {
   auto contact = driver_.contact();
   if (registry_) {
     contact.trouble = registry_->trouble();
-    contact.awaits_bootstrap = registry_->awaits_founding() && settings_.registry->arbiter.kind.empty();
+    contact.awaits_bootstrap = registry_->awaits_bootstrap() && settings_.registry->arbiter.kind.empty();
   }
   std::fputs(std::exchange(greeting_, nullptr)(contact).c_str(), stdout);
   std::fflush(stdout);

@@ -61,9 +61,9 @@ class node_process final : public daemon_process {
   void await_first_token();
   /// Returns the warning about the certificate, if any. Any thread may call it.
   [[nodiscard]] os::own_program::running_certificate describe_certificate() const;
-  /// Runs one step of a shutdown, which may hang in a file system. After `patience` it abandons the step and returns
+  /// Runs one step of a shutdown, which may hang in a file system. After `timeout` it abandons the step and returns
   /// false. The step's thread then still uses this object, so the process must exit or exec without destroying it.
-  bool close_within(duration patience, std::string_view part, std::function<void()> step);
+  bool close_within(duration timeout, std::string_view part, std::function<void()> step);
   void greet();
   void print_ready_lines();
   void notify_ready();

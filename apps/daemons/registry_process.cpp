@@ -194,7 +194,7 @@ result<std::string> replica_storage::save_database(const registry::backup& data)
   return save_beside_database(directory, settings, data);
 }
 
-void replica_storage::mark_outdated(bool is_outdated) { os::mark_outdated(directory.path(), is_outdated); }
+void replica_storage::mark_stale(bool is_stale) { os::mark_stale(directory.path(), is_stale); }
 
 // --- The core ---
 
@@ -225,7 +225,9 @@ result<void> replica_core::open(std::function<void()> on_ready, const own_node& 
   host_->internal_adapter()->add(peers_->servant(), peers_->identity());
   peers_->set_own_proxy(host_->internal_adapter()->createDirectProxy(peers_->identity()));
 
-  if (!settings_.replication.founds_alone || arbiter() == nullptr) replication.locators = peers_->configured_locators();
+  if (!settings_.replication.bootstraps_alone || arbiter() == nullptr) {
+    replication.locators = peers_->configured_locators();
+  }
   auto service = registry::service::make({.instance_name = settings_.instance_name,
                                           .own_report = host_->endpoints(),
                                           .dynamic_registration = settings_.dynamic_registration,
@@ -235,7 +237,7 @@ result<void> replica_core::open(std::function<void()> on_ready, const own_node& 
                                                     .logs_servers = settings_.trace.server > 0,
                                                     .session_timeout = settings_.sessions.node_session_timeout,
                                                     .replication_timeout = settings_.replication.acknowledge_timeout,
-                                                    .is_moving = setup_.bridge.has_value()},
+                                                    .is_migrating = setup_.bridge.has_value()},
                                           .replica_trace = settings_.trace.replica,
                                           .observer_queue_max = settings_.sessions.observer_queue_max,
                                           .services = settings_.services,
@@ -300,7 +302,7 @@ void replica_core::open_administration() {
   http_front_end_.emplace(std::bind_front(&replica_core::backend_on, this),
                           std::bind_front(&ice::replica_transport::forward_route, peers_.get()), log_);
   peers_->offer_routes(std::bind_front(&front_end::http_front_end::take_forwarded, &*http_front_end_));
-  service_->agents().offer_routes(std::bind_front(&front_end::http_front_end::take_from_tunnel, &*http_front_end_));
+  service_->agents().offer_routes(std::bind_front(&front_end::http_front_end::take_from_agent, &*http_front_end_));
 }
 
 api::backend replica_core::backend_on(executor& strand) const {
@@ -344,9 +346,11 @@ result<std::unique_ptr<os::dns_server>> replica_core::listen_for_dns() {
     }
     return std::shared_ptr<const services::view>{state, &state->services};
   };
-  dns_front_end_.emplace(settings_.services, dns::dns_front_end::ports{
-                                                 view_for, std::bind_front(&registry::waker::wake, &service_->waker()),
-                                                 [this] { return service_->current()->is_outdated; }});
+  dns_front_end_.emplace(
+      settings_.services,
+      dns::dns_front_end::ports{view_for,
+                                std::bind_front(&registry::on_demand_starter::wake, &service_->on_demand_starter()),
+                                [this] { return service_->current()->is_stale; }});
   return dns_front_end_->listen(settings_.services.dns, os::full_port_log{"Muster.Registry.Dns.Endpoint", &log_});
 }
 
@@ -461,8 +465,9 @@ void replica_front_ends::start() {
   auto& service = core_.service();
   if (http_) report(service, &registry::replica_report::url, http_url(*setup_.settings.http, http_->port()));
   if (!cluster_) return;
-  core_.attach_gateway(cluster_->start_gateway(std::bind_front(&registry::publisher::set_cluster, &service.publisher()),
-                                               std::bind_front(&registry::waker::wake, &service.waker())));
+  core_.attach_gateway(
+      cluster_->start_gateway(std::bind_front(&registry::publisher::set_cluster, &service.publisher()),
+                              std::bind_front(&registry::on_demand_starter::wake, &service.on_demand_starter())));
 }
 
 // --- The process ---
@@ -499,8 +504,8 @@ result<void> registry_process::open(std::function<void()> on_ready) {
   if (auto opened = core.open(std::move(on_ready), node_.value_or(own_node{})); !opened) return opened;
   auto& front_ends = front_ends_.emplace(setup_, core);
   auto* bridge = setup_.bridge ? &*setup_.bridge : nullptr;
-  auto import = ice::import_keeper::start(storage_->directory.path(), setup_.properties, bridge, core.service(),
-                                          core.host(), setup_.log);
+  auto import = ice::icegrid_sync::start(storage_->directory.path(), setup_.properties, bridge, core.service(),
+                                         core.host(), setup_.log);
   if (!import) return fail(import.error());
   import_ = *std::move(import);
   if (auto opened = front_ends.open(pages()); !opened) return opened;
@@ -587,7 +592,7 @@ std::string registry_process::metrics_text() {
   for (const auto kind : problems::kind_names) by_kind[kind] = 0;
   for (const auto& problem : state->problems) ++by_kind[to_string(problem.kind)];
   setup_.metrics.set_problems_and_servers(std::move(by_kind), api::count_servers(*state));
-  setup_.metrics.set_server_figures(api::figures_of_servers(*state));
+  setup_.metrics.set_server_metrics(api::metrics_of_servers(*state));
   return metrics::to_prometheus_text(setup_.metrics, MUSTER_VERSION);
 }
 

@@ -18,12 +18,12 @@
 #include "muster/grid/daemon/http/http_server.hpp"
 #include "muster/grid/daemon/metrics/registry_metrics.hpp"
 #include "muster/grid/daemon/settings/registry_settings.hpp"
-#include "muster/grid/front_end/dns/server/dns_door.hpp"
-#include "muster/grid/front_end/http_door.hpp"
+#include "muster/grid/front_end/dns/server/dns_front_end.hpp"
+#include "muster/grid/front_end/http_front_end.hpp"
 #include "muster/grid/ice/admin/administration.hpp"
 #include "muster/grid/ice/admin/verifiers.hpp"
 #include "muster/grid/ice/locate/registry_host.hpp"
-#include "muster/grid/ice/move/import_keeper.hpp"
+#include "muster/grid/ice/move/icegrid_sync.hpp"
 #include "muster/grid/ice/nodes/node_listener.hpp"
 #include "muster/grid/ice/plugins/plugin_facade.hpp"
 #include "muster/grid/ice/replicas/reachability_watch.hpp"
@@ -90,7 +90,7 @@ struct replica_storage final : registry::diverged_tail_files {
   result<std::string> save(const replication::save_tail& tail) override;
   result<std::vector<std::string>> find_undecided() override;
   result<std::string> save_database(const registry::backup& data) override;
-  void mark_outdated(bool is_outdated) override;
+  void mark_stale(bool is_stale) override;
 
   os::data_directory directory;
   const config::registry_settings& settings;
@@ -217,9 +217,9 @@ class registry_process final : public daemon_process {
   [[nodiscard]] bool has_peers(std::string_view own_node) const;
 
   /// Whether the replica has set a corrupt database aside and has no new one yet. Any thread may call it after `open`.
-  [[nodiscard]] bool has_lost_database() const { return core_->service().current()->past.is_lost; }
+  [[nodiscard]] bool has_lost_database() const { return core_->service().current()->origin.is_lost; }
   [[nodiscard]] bool is_empty() const { return core_->service().current()->term.is_none(); }
-  [[nodiscard]] bool awaits_founding() const { return core_->service().current()->past.awaits_founding; }
+  [[nodiscard]] bool awaits_bootstrap() const { return core_->service().current()->origin.awaits_bootstrap; }
   [[nodiscard]] std::string trouble() const { return core_->service().current()->trouble; }
   [[nodiscard]] bool knows_services() const { return core_->service().current()->knows_services; }
 
@@ -246,7 +246,7 @@ class registry_process final : public daemon_process {
   std::optional<ice::reachability_watch> reachability_;
   std::optional<wait_log> waits_;
   std::optional<replica_front_ends> front_ends_;
-  std::unique_ptr<ice::import_keeper> import_;
+  std::unique_ptr<ice::icegrid_sync> import_;
 };
 
 }  // namespace muster::apps

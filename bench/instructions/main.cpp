@@ -29,9 +29,9 @@ bool registers_services{false};
 /// Does what the receptionist does to an actor that registers.
 template <typename Message>
 actor_ref<Message> as_service(actor_system& system, actor_ref<Message> service) {
-  auto& figures = system.kernel()->instruments().figures.of(actor_kernel::work_kind::service, "bench");
+  auto& metrics = system.kernel()->instruments().metrics.of(actor_kernel::work_kind::service, "bench");
   auto& target = static_cast<actor_kernel::cell&>(*actor_kernel::refs::target(service));
-  if (registers_services) target.meter().measure_as(figures);
+  if (registers_services) target.meter().measure_as(metrics);
   return service;
 }
 

@@ -19,7 +19,7 @@ namespace {
 using steady = std::chrono::steady_clock;
 
 constexpr std::chrono::milliseconds task_time{5};
-constexpr std::chrono::milliseconds callers_patience{500};
+constexpr std::chrono::milliseconds callers_timeout{500};
 constexpr int attempts_max = 3;
 
 struct timed_task {
@@ -84,7 +84,7 @@ struct blocking_service {
   counting_cluster group{2};
   const service_host server{group.nodes[0].system(), group.nodes[0].node()};
   const group_router<timed_task> tasks{group.nodes[1].services(), key};
-  retrying_callers callers{[this](auto on_answer) { tasks.ask(timed_task{}, callers_patience, std::move(on_answer)); }};
+  retrying_callers callers{[this](auto on_answer) { tasks.ask(timed_task{}, callers_timeout, std::move(on_answer)); }};
 };
 
 struct writing_entity : actor_of<timed_task> {
@@ -109,7 +109,7 @@ struct writing_entities {
   std::atomic<int> asked{0};
   retrying_callers callers{[this](auto on_answer) {
     group.nodes[1].system().ask(writers.ref(std::to_string(asked++ % key_count)), timed_task{write_time},
-                                callers_patience, std::move(on_answer));
+                                callers_timeout, std::move(on_answer));
   }};
 };
 
@@ -135,7 +135,7 @@ void measure_overload(receptionist_context& env) {
   row recovery{.measurement = "overload",
                .label = "from the end of a stall of 2 s to the last failure, at half the capacity",
                .unit = "ms",
-               .targets = {at_most(callers_patience.count(), absolute)}};
+               .targets = {at_most(callers_timeout.count(), absolute)}};
   const auto blocking_threads = static_cast<duration::rep>(os::actor_pool::options{}.blocking_threads);
   for (int round = 0; round < env.rounds; ++round) {
     measure_at_twice_the_capacity(env, blocking_service{}.callers, task_time, overload);

@@ -177,8 +177,8 @@ class fleet {
       const auto message = agents::decode_to_agent(happened.content);
       const auto* update = message ? std::get_if<agents::stamped_update>(&*message) : nullptr;
       if (update != nullptr && update->update.is_whole) count_topic(one);
-      const bool is_outline = message && std::holds_alternative<agents::outline_update>(*message);
-      if (update != nullptr || is_outline) return;
+      const bool is_summary = message && std::holds_alternative<agents::summary_update>(*message);
+      if (update != nullptr || is_summary) return;
     }
     one.agent.handle_session(happened, os::now());
   }

@@ -30,7 +30,7 @@ SLACK = {"memory, KiB": 512, "open files": 8, "threads": 4, "disk, KiB": 1024, "
 
 
 class Agent:
-    """`muster agent` with TLS, on free ports of loopback. The first server founds the grid."""
+    """`muster agent` with TLS, on free ports of loopback. The first server bootstraps the grid."""
 
     def __init__(self, program: str, root: Path, name: str, servers: Sequence["Agent"], is_server: bool) -> None:
         self.program, self.name, self.data = program, name, root / name

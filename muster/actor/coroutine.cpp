@@ -16,18 +16,18 @@ class blocking_call {
   blocking_call(std::shared_ptr<work_state> state, task function)
       : state_{std::move(state)},
         function_{std::move(function)},
-        figures_{owner().shared_kernel()->instruments().figures.of(work_kind::run_blocking, owner().measured_key())},
+        metrics_{owner().shared_kernel()->instruments().metrics.of(work_kind::run_blocking, owner().measured_key())},
         queued_at_{owner().now()},
         trace_{trace_here()},
         request_{owner().work().request} {
-    figures_.handle_entered();
+    metrics_.handle_entered();
   }
   blocking_call(blocking_call&&) noexcept = default;
   ~blocking_call() {
     if (!state_) return;
     if (function_) {
-      figures_.handle_left();
-      figures_.count(request_outcome::stopped);
+      metrics_.handle_left();
+      metrics_.count(request_outcome::stopped);
       state_->exception = std::make_exception_ptr(refused{{errc::unavailable, "the blocking call was cancelled"}});
     }
     const boost::intrusive_ptr<cell> receiver{&owner()};
@@ -35,10 +35,10 @@ class blocking_call {
   }
 
   void run(cell& caller) noexcept {
-    figures_.handle_left();
+    metrics_.handle_left();
     turn_watch::note_operation(blocking_operation);
     const trace_scope traced{std::move(trace_)};
-    handler_run measured{caller, {blocking_operation, &figures_, queued_at_}};
+    handler_run measured{caller, {blocking_operation, &metrics_, queued_at_}};
     try {
       std::exchange(function_, {})();
     } catch (...) {
@@ -52,7 +52,7 @@ class blocking_call {
 
   std::shared_ptr<work_state> state_;
   task function_;
-  work_figures& figures_;
+  work_metrics& metrics_;
   instant queued_at_;
   trace_ptr trace_;
   request_ptr request_;  // keeps the request's stop token working, even if the handler ends first

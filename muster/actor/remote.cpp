@@ -63,9 +63,9 @@ void remote_target::handle_ref_received() {
   }
   if (owes_answer_.exchange(true, std::memory_order_relaxed)) return;
   // Make a graceful stop wait for this request's answer, unless the request reached a singleton or an entity while the
-  // stop was already waiting in `settle`. These actors still accept requests then, and a steady stream of such requests
-  // would keep the stop from finishing.
-  if (!asked_path_.empty() && kernel_->is_settling()) return;
+  // stop was already waiting in `drain_work`. These actors still accept requests then, and a steady stream of such
+  // requests would keep the stop from finishing.
+  if (!asked_path_.empty() && kernel_->is_draining()) return;
   owed_ = kernel_->owed_answers.add(decoding != nullptr ? decoding->path_ : "");
 }
 
@@ -85,14 +85,14 @@ remote_target::~remote_target() {
 bool remote_target::try_fail_ask(const error& cause) {
   if (!path().starts_with(ask_path_prefix)) return false;
   report_unanswered(*kernel_, address_, asked_path_, unanswered_reason::refused,
-                    with_fate(cause, request_fate::unknown));
+                    with_delivery_status(cause, delivery_status::unknown));
   discharge();
   return true;
 }
 
 void remote_target::refuse_call(const error& cause) {
   report_unanswered(*kernel_, address_, asked_path_, unanswered_reason::refused,
-                    with_fate(cause, request_fate::not_delivered));
+                    with_delivery_status(cause, delivery_status::not_delivered));
   discharge();
 }
 

@@ -122,7 +122,7 @@ class etcd_back_end final : public back_end {
 
   result<json_response> post_as_user(const char* target, const json::object& body) {
     if (settings_.user.empty()) return post(target, body);
-    // Collect the result of a login that has finished since the last call. Ignore a failure, which may be outdated.
+    // Collect the result of a login that has finished since the last call. Ignore a failure, which may be stale.
     if (login_.valid() && login_ends_within({})) (void)finish_login();
     if (token_) {
       auto response = post(target, body);

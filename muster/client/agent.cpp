@@ -12,7 +12,7 @@ namespace muster::client {
 namespace {
 
 result<config::instance_list> follow_for_seeds(const std::string& service, std::shared_ptr<event_log> log) {
-  constexpr std::chrono::milliseconds first_answer_patience{200};
+  constexpr std::chrono::milliseconds first_answer_timeout{200};
   auto link = agent_link::make({.log = log.get()});
   if (!link) return fail(std::move(link).error());
   try {
@@ -21,7 +21,7 @@ result<config::instance_list> follow_for_seeds(const std::string& service, std::
     const auto watch = owning_process::make_shared<follower>(
         std::make_shared<agent_link>(*std::move(link)), service, [log](const service_view&) {},
         follow_options{.includes_failing = true});
-    (void)watch->view(first_answer_patience);
+    (void)watch->view(first_answer_timeout);
     // Fail if the agent rejects the token. Otherwise the node would start and pass its check, but never find a seed.
     if (auto allowed = watch->check_rights(); !allowed) return fail(std::move(allowed).error());
     return [watch]() -> std::optional<std::vector<service_instance>> {
@@ -36,17 +36,17 @@ result<config::instance_list> follow_for_seeds(const std::string& service, std::
 
 }  // namespace
 
-result<void> registration::status(any_duration patience) const {
+result<void> registration::status(any_duration timeout) const {
   if (!renewer_) {
     return fail(errc::not_found, "this handle has no registration; use a handle that agent::offer has returned");
   }
-  return renewer_->status(patience);
+  return renewer_->status(timeout);
 }
 
 std::shared_ptr<const service_view> service_watch::lookup() const { return await_answer(duration{0}); }
 
-std::shared_ptr<const service_view> service_watch::await_answer(any_duration patience) const {
-  return follower_ ? follower_->view(patience) : std::make_shared<service_view>();
+std::shared_ptr<const service_view> service_watch::await_answer(any_duration timeout) const {
+  return follower_ ? follower_->view(timeout) : std::make_shared<service_view>();
 }
 
 agent::agent(const agent_options& options) {

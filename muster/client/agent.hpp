@@ -38,8 +38,8 @@ class [[nodiscard]] registration {
   registration() = default;
 
   /// Succeeds if the agent has accepted the latest registration or renewal, and otherwise returns the reason. Waits up
-  /// to `patience` for a success.
-  [[nodiscard]] result<void> status(any_duration patience = {}) const;
+  /// to `timeout` for a success.
+  [[nodiscard]] result<void> status(any_duration timeout = {}) const;
 
  private:
   friend class agent;
@@ -64,8 +64,8 @@ class [[nodiscard]] service_watch {
 
   /// Returns the latest snapshot from memory, and never blocks. The snapshot is immutable, and never null.
   [[nodiscard]] std::shared_ptr<const service_view> lookup() const;
-  /// Like `lookup`, but first waits up to `patience` for the agent's first answer.
-  [[nodiscard]] std::shared_ptr<const service_view> await_answer(any_duration patience) const;
+  /// Like `lookup`, but first waits up to `timeout` for the agent's first answer.
+  [[nodiscard]] std::shared_ptr<const service_view> await_answer(any_duration timeout) const;
 
  private:
   friend class agent;

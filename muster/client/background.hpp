@@ -38,9 +38,7 @@ inline constexpr duration answer_timeout = std::chrono::seconds{3};
 }
 
 /// Caps a timeout, so that adding it to the current time cannot overflow.
-[[nodiscard]] inline duration bounded(duration patience) {
-  return std::min<duration>(patience, std::chrono::years{10});
-}
+[[nodiscard]] inline duration bounded(duration timeout) { return std::min<duration>(timeout, std::chrono::years{10}); }
 
 /// Remembers which process created an object, to detect a `fork`. A forked child must not wait for the object's
 /// threads, because they exist only in the parent.

@@ -210,12 +210,12 @@ TEST(a_watch, answers_lookups_while_its_callback_blocks_and_survives_an_exceptio
 
 TEST(a_watch, may_be_ended_by_its_own_callback) {
   fake_agent server;
-  auto witness = std::make_shared<int>();
-  const std::weak_ptr<int> callback_lives = witness;
+  auto sentinel = std::make_shared<int>();
+  const std::weak_ptr<int> callback_lives = sentinel;
   std::promise<service_watch> handed_over;
   const auto future = std::make_shared<std::future<service_watch>>(handed_over.get_future());
   handed_over.set_value(server.client().follow(
-      "web", [future, witness = std::move(witness)](const service_view&) { (void)future->get(); }));
+      "web", [future, sentinel = std::move(sentinel)](const service_view&) { (void)future->get(); }));
   EXPECT_TRUE(tests::eventually([&] { return callback_lives.expired(); }));
 }
 

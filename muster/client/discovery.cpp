@@ -96,7 +96,7 @@ class client_bridge final : public actor_of<agent_call, found_instances> {
   void wake(context& self, const std::string& key) {
     const auto found = followed_.find(key);
     if (found == followed_.end() || (found->second.shown && !found->second.shown->empty())) return;
-    found->second.watch = {};  // stop the old watch first, so that it cannot deliver an outdated list later
+    found->second.watch = {};  // stop the old watch first, so that it cannot deliver a stale list later
     found->second.watch = follow(self, key, {.wakes = true});
   }
 

@@ -33,9 +33,9 @@ class follower::query_loop {
     }
   }
 
-  std::shared_ptr<const service_view> view(duration patience) {
+  std::shared_ptr<const service_view> view(duration timeout) {
     std::unique_lock lock{mutex_};
-    if (patience > duration{0}) changed_.wait_for(lock, bounded(patience), [this] { return has_answer_; });
+    if (timeout > duration{0}) changed_.wait_for(lock, bounded(timeout), [this] { return has_answer_; });
     return view_;
   }
 
@@ -89,9 +89,9 @@ class follower::query_loop {
     // Slow down after several quick answers without a change. A server that ignores the index would otherwise cause a
     // busy loop.
     constexpr int quick_answers_max = 8;
-    constexpr std::chrono::milliseconds slow_pace{100};
-    quick_answers_ = is_news || took > 5 * slow_pace ? 0 : std::min(quick_answers_ + 1, quick_answers_max);
-    return quick_answers_ == quick_answers_max ? slow_pace : duration{0};
+    constexpr std::chrono::milliseconds slow_interval{100};
+    quick_answers_ = is_news || took > 5 * slow_interval ? 0 : std::min(quick_answers_ + 1, quick_answers_max);
+    return quick_answers_ == quick_answers_max ? slow_interval : duration{0};
   }
 
   /// Records a failed query, and returns the pause before the next one. Repeated failures mark the view as stale.
@@ -198,8 +198,8 @@ follower::~follower() {
   if (thread_.get_id() == std::this_thread::get_id()) thread_.detach();
 }
 
-std::shared_ptr<const service_view> follower::view(duration patience) const {
-  return process_.is_this() ? loop_->view(patience) : std::make_shared<service_view>();
+std::shared_ptr<const service_view> follower::view(duration timeout) const {
+  return process_.is_this() ? loop_->view(timeout) : std::make_shared<service_view>();
 }
 
 result<void> follower::check_rights() const { return loop_->check_rights(); }

@@ -17,8 +17,8 @@ class follower {
   follower& operator=(const follower&) = delete;
   ~follower();
 
-  /// Returns the latest snapshot, after waiting up to `patience` for the agent's first answer.
-  [[nodiscard]] std::shared_ptr<const service_view> view(duration patience) const;
+  /// Returns the latest snapshot, after waiting up to `timeout` for the agent's first answer.
+  [[nodiscard]] std::shared_ptr<const service_view> view(duration timeout) const;
   /// Fails if the agent has rejected the token and no query has succeeded yet.
   [[nodiscard]] result<void> check_rights() const;
 

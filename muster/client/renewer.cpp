@@ -28,14 +28,14 @@ void renewer::replace(ttl_offer offer) {
   changed_.notify_all();
 }
 
-result<void> renewer::status(duration patience) const {
+result<void> renewer::status(duration timeout) const {
   if (!process_.is_this()) {
     return fail(
         errc::unavailable,
         "the registration was made before a fork and belongs to the parent process; call offer again in this process");
   }
   std::unique_lock lock{mutex_};
-  changed_.wait_for(lock, bounded(patience), [this] { return status_.has_value(); });
+  changed_.wait_for(lock, bounded(timeout), [this] { return status_.has_value(); });
   return status_;
 }
 

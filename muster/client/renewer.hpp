@@ -23,7 +23,7 @@ class renewer {
 
   /// Replaces the registered instance. `offer` must have the same id.
   void replace(ttl_offer offer);
-  [[nodiscard]] result<void> status(duration patience) const;
+  [[nodiscard]] result<void> status(duration timeout) const;
 
  private:
   static constexpr std::string_view notes_prefix = "renewed by muster::client ";

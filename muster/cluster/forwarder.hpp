@@ -7,7 +7,7 @@
 namespace muster::cluster {
 
 /// The interface of an endpoint that may forward a guest's messages to another node. It propagates backpressure
-/// (`links::pace`) from that node to the guest. Any thread may call it.
+/// (`links::credit_window`) from that node to the guest. Any thread may call it.
 class forwarder {
  public:
   forwarder() = default;

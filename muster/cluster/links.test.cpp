@@ -179,7 +179,7 @@ class a_stalled_link : public linked_nodes {
                                                                    .clock = *cluster_.executor,
                                                                    .codecs = {},
                                                                    .wake = [](const auto&) {}});
-    const links::heading to{.path = {}, .name = link_notice::control};
+    const links::message_header to{.path = {}, .name = link_notice::control};
     EXPECT_EQ(link->check_room({}), peer_link::outcome::accepted);
     std::size_t count = 0;
     while (count < 500'000 && link->send_notice(to, content) == peer_link::outcome::accepted) ++count;

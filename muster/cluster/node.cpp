@@ -65,9 +65,9 @@ void node::unsubscribe(const actor_ref<member_news>& subscriber) const {
   (void)state()->inbox.tell(node_input::subscription{subscriber, /*is_wanted=*/false});
 }
 
-void node::add_tenant(actor_ref<tenant_news> tenant, std::function<tenant_figures()> figures) const {
-  if (figures) figure_sources_.with([&](auto& sources) { sources.push_back(std::move(figures)); });
-  (void)state()->inbox.tell(node_input::add_tenant{std::move(tenant)});
+void node::add_lease_holder(actor_ref<lease_news> lease_holder, std::function<lease_holder_metrics()> metrics) const {
+  if (metrics) metric_sources_.with([&](auto& sources) { sources.push_back(std::move(metrics)); });
+  (void)state()->inbox.tell(node_input::add_lease_holder{std::move(lease_holder)});
 }
 
 std::string_view node::why_not_ready() const {

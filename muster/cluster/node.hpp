@@ -28,8 +28,8 @@ class readiness;
 class registrations;
 struct attachment;
 struct node_state;
-struct tenant_figures;
-struct tenant_news;
+struct lease_holder_metrics;
+struct lease_news;
 
 /// A thread-safe handle to an actor system's node in a cluster. The node itself is the actor /system/cluster/node.
 /// The node ends when it leaves the cluster or the system stops. If the system joins again after a leave, the same
@@ -51,9 +51,9 @@ class node {
   void subscribe(actor_ref<member_news> subscriber) const;
   void unsubscribe(const actor_ref<member_news>& subscriber) const;
 
-  /// Adds a *tenant*, an actor that runs singletons or entities (see tenant.hpp). The tenant must live until the system
-  /// stops. If `figures` is set, `metrics` calls it to get the tenant's metrics.
-  void add_tenant(actor_ref<tenant_news> tenant, std::function<tenant_figures()> figures = {}) const;
+  /// Adds a *lease holder*, an actor that runs singletons or entities (see lease_holder.hpp). The lease holder must
+  /// live until the system stops. If `metrics` is set, `metrics` calls it to get the lease holder's metrics.
+  void add_lease_holder(actor_ref<lease_news> lease_holder, std::function<lease_holder_metrics()> metrics = {}) const;
 
   /// Returns why the node is not ready, as a phrase such as "it is leaving", or an empty string if it is ready. A ready
   /// node has joined, has a majority if it needs one, has the other members' registrations, has reached its arbiter (if
@@ -113,7 +113,7 @@ class node {
   /// One `node_state` for each time that the actor system has joined; the last is the current one. Earlier states are
   /// kept because callers may hold references into them.
   actor_kernel::guarded<std::vector<std::shared_ptr<node_state>>> states_;
-  mutable actor_kernel::guarded<std::vector<std::function<tenant_figures()>>> figure_sources_;
+  mutable actor_kernel::guarded<std::vector<std::function<lease_holder_metrics()>>> metric_sources_;
 };
 
 /// The dependencies of a node, besides its options.

@@ -23,7 +23,7 @@ TEST(node, that_rejoins_from_a_minority_does_not_force_the_majority_to_rejoin) {
   EXPECT_EQ(cluster.inspect("E", [](const node_core& core) { return core.counters().rejoins; }), 1U);
 }
 
-TEST(node, cut_off_again_right_after_rejoining_does_not_force_the_others_to_rejoin) {
+TEST(node, partitioned_again_right_after_rejoining_does_not_force_the_others_to_rejoin) {
   test_cluster cluster;
   cluster.start_all(4);
   for (const auto& name : cluster.running()) cluster.add(name, "of " + name);
@@ -69,7 +69,7 @@ TEST(node, removed_while_alive_rejoins_with_its_registrations) {
   EXPECT_EQ(cluster.view_of("A").rows.size(), 1U);
 }
 
-TEST(node, cut_off_for_longer_than_removals_are_remembered_is_a_member_again) {
+TEST(node, partitioned_for_longer_than_removals_are_remembered_is_a_member_again) {
   test_cluster cluster;
   cluster.settings.membership.removed_horizon = seconds{20};
   cluster.start_all(3);
@@ -231,7 +231,7 @@ bool takes_over_too_early(test_cluster& cluster, const std::string& name, const 
 
 /// Cuts off the live incarnation of C about `time` before A accepts it, and runs until A has done so. Returns that
 /// incarnation.
-actor_node cut_off_lower_incarnation(test_cluster& cluster, duration time) {
+actor_node partitioned_lower_incarnation(test_cluster& cluster, duration time) {
   keep_majority_with_long_lease(cluster);
   actor_node alive = rejoin_knowing_a_dead_later_incarnation(cluster).first;
   cluster.network.heal_all();
@@ -246,7 +246,7 @@ actor_node cut_off_lower_incarnation(test_cluster& cluster, duration time) {
 
 TEST(node, that_rejoined_does_not_take_over_from_a_lower_incarnation_that_still_serves) {
   test_cluster cluster;
-  const actor_node alive = cut_off_lower_incarnation(cluster, seconds{8});
+  const actor_node alive = partitioned_lower_incarnation(cluster, seconds{8});
   ASSERT_TRUE(cluster.at("C").handle->members()->serves);
   ASSERT_TRUE(cluster.run_until([&] { return cluster.view_of("A").unreachable.contains(alive); }, minutes{1}));
   EXPECT_FALSE(takes_over_too_early(cluster, "A", "C"));
@@ -254,7 +254,7 @@ TEST(node, that_rejoined_does_not_take_over_from_a_lower_incarnation_that_still_
 
 TEST(node, that_rejoined_takes_over_at_once_from_a_lower_incarnation_that_has_stopped_serving) {
   test_cluster cluster;
-  const actor_node alive = cut_off_lower_incarnation(cluster, seconds{50});
+  const actor_node alive = partitioned_lower_incarnation(cluster, seconds{50});
   EXPECT_TRUE(cluster.at("A").handle->members()->serves);
   EXPECT_TRUE(cluster.view_of("A").unreachable.contains(alive));
 }

@@ -224,7 +224,7 @@ void replicator::state::send_missing(const origin_id& to, const origin_record& o
     }
     return;
   }
-  // Send no snapshot while our registrations move to a new incarnation: it would be outdated at once.
+  // Send no snapshot while our registrations move to a new incarnation: it would be stale at once.
   if (origin.id == self_ && former_own() != nullptr) return;
   const std::size_t size = snapshot_bytes(table_, origin, options_.message_bytes_max);
   if (std::min(size, options_.message_bytes_max) > budget_bytes) return;

@@ -7,13 +7,13 @@ namespace {
 
 // The bits of a message's first byte.
 constexpr std::uint8_t slot_bits = slot_count - 1;
-constexpr std::uint8_t new_heading_bit = 0x20;
+constexpr std::uint8_t new_header_bit = 0x20;
 constexpr std::uint8_t credit_bit = 0x40;
 constexpr std::uint8_t record_bit = 0x80;
 
 /// Hashes a message's receiver and type name to a cache slot. A collision only wastes space, so this hashes just the
 /// bytes that are most likely to differ.
-std::size_t slot_for(const heading& to) noexcept {
+std::size_t slot_for(const message_header& to) noexcept {
   std::size_t hash = to.incarnation + 3 * to.name.size();
   if (!to.path.empty()) hash += 4 * std::size_t{static_cast<std::uint8_t>(to.path.back())};
   if (!to.name.empty()) hash += 7 * std::size_t{static_cast<std::uint8_t>(to.name.back())};
@@ -32,7 +32,7 @@ void batch_writer::add(const message& item) {
 void batch_writer::add_without_content(const message& item) {
   const std::size_t index = slot_for(item.to);
   const bool is_new = !holds(index, item.to);
-  out_.push_back(static_cast<std::uint8_t>(index | (is_new ? new_heading_bit : 0U) |
+  out_.push_back(static_cast<std::uint8_t>(index | (is_new ? new_header_bit : 0U) |
                                            (item.has_credit ? credit_bit : 0U) |
                                            (item.record.empty() ? 0U : record_bit)));
   if (is_new) {
@@ -56,13 +56,13 @@ bytes batch_writer::take() {
   return std::exchange(out_, {});
 }
 
-bool batch_writer::holds(std::size_t index, const heading& to) const noexcept {
+bool batch_writer::holds(std::size_t index, const message_header& to) const noexcept {
   if ((used_slots_ >> index & 1U) == 0) return false;
   const slot& known = slots_[index];
   const auto* const text = reinterpret_cast<const char*>(out_.data());
-  return to == heading{{text + known.path_offset, known.path_bytes},
-                       known.incarnation,
-                       {text + known.name_offset, known.name_bytes}};
+  return to == message_header{{text + known.path_offset, known.path_bytes},
+                              known.incarnation,
+                              {text + known.name_offset, known.name_bytes}};
 }
 
 void batch_writer::put_number(std::uint64_t value) {
@@ -94,8 +94,8 @@ std::size_t batch_reader::announced_bytes(byte_view start) noexcept {
 batch_reader::entry batch_reader::read_without_content() noexcept {
   const std::uint8_t first = in_.u8();
   const std::size_t index = first & slot_bits;
-  const bool is_new = (first & new_heading_bit) != 0;
-  heading& to = slots_[index];
+  const bool is_new = (first & new_header_bit) != 0;
+  message_header& to = slots_[index];
   if (is_new) {
     to.incarnation = in_.size();
     to.path = in_.string();

@@ -24,18 +24,18 @@ inline constexpr std::size_t batch_messages_max = 1024;
 inline constexpr std::size_t full_batch_bytes = std::size_t{16} * 1024;
 
 /// The receiver of a message, and the name of the message's type.
-struct heading {
+struct message_header {
   std::string_view path;
   std::uint64_t incarnation{0};
   std::string_view name;
 
-  friend bool operator==(const heading&, const heading&) = default;
+  friend bool operator==(const message_header&, const message_header&) = default;
 };
 
 struct message {
-  heading to;
+  message_header to;
   byte_view content;
-  bool has_credit{false};  ///< sent within the flow control window (`pace`), so even a full mailbox accepts it
+  bool has_credit{false};  ///< sent within the flow control window (`credit_window`), so even a full mailbox accepts it
   byte_view record{};      ///< opaque metadata of a request or a trace; empty for other messages
   /// The buffer that contains `content`, if its owner shares it; otherwise null.
   std::shared_ptr<const bytes> buffer{};
@@ -47,8 +47,8 @@ struct message {
   }
 };
 
-/// Encodes messages as a *batch*. A repeated `heading` (receiver and type name) is replaced by its index in a small
-/// cache. Each batch can be decoded on its own.
+/// Encodes messages as a *batch*. A repeated `message_header` (receiver and type name) is replaced by its index in a
+/// small cache. Each batch can be decoded on its own.
 class batch_writer {
  public:
   /// Appends a message to the batch. Its path and type name must not exceed `path_bytes_max` and `name_bytes_max`.
@@ -75,7 +75,7 @@ class batch_writer {
     std::uint16_t name_bytes{0};
   };
 
-  [[nodiscard]] bool holds(std::size_t index, const heading& to) const noexcept;
+  [[nodiscard]] bool holds(std::size_t index, const message_header& to) const noexcept;
   void put_number(std::uint64_t value);
   /// Appends the text with a length prefix, and returns the offset of its first character in `out_`.
   std::uint32_t put_text(std::string_view text);
@@ -92,7 +92,7 @@ class batch_reader {
   struct entry {
     message item;
     std::size_t slot{0};
-    bool is_new_heading{false};  ///< if false, the message reuses the receiver and type name cached in `slot`
+    bool is_new_header{false};  ///< if false, the message reuses the receiver and type name cached in `slot`
   };
 
   explicit batch_reader(byte_view batch) noexcept : in_{batch} {}
@@ -112,7 +112,7 @@ class batch_reader {
   byte_reader in_;
   std::size_t count_{0};
   std::uint32_t used_slots_{0};
-  std::array<heading, slot_count> slots_{};
+  std::array<message_header, slot_count> slots_{};
 };
 
 }  // namespace muster::links

@@ -4,7 +4,7 @@
 #include <rapidcheck/gtest.h>
 
 #include "muster/links/batch.hpp"
-#include "muster/links/pace.hpp"
+#include "muster/links/credit_window.hpp"
 #include "muster/links/packet.hpp"
 #include "tests/support/golden.hpp"
 
@@ -61,14 +61,14 @@ RC_GTEST_PROP(batch, survives_a_round_trip, (const std::vector<std::tuple<std::s
   batch_reader reader{encoded};
   for (const auto& [path, incarnation, content] : sent) {
     const message read = reader.next().value().item;
-    RC_ASSERT((read.to == heading{path, incarnation, "m"}));
+    RC_ASSERT((read.to == message_header{path, incarnation, "m"}));
     RC_ASSERT(std::ranges::equal(read.content, content));
   }
   RC_ASSERT(!reader.next());
   RC_ASSERT(!reader.failed());
 }
 
-TEST(batch, is_malformed_if_a_message_uses_a_heading_that_it_lacks) {
+TEST(batch, is_malformed_if_a_message_uses_a_header_that_it_lacks) {
   const bytes encoded{0x01, 0x00};
   batch_reader reader{encoded};
   EXPECT_FALSE(reader.next());

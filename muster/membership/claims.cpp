@@ -115,7 +115,7 @@ void participant::protocol::merge_about_member(slot index, const claim& claim, c
   const auto& entry = table_.at(index);
   if (claim.counter < entry.counter || (claim.counter == entry.counter && claim.state < entry.state)) {
     if (majority_lease_ && source == claim_source::news && claim.state == claim_state::unreachable) {
-      // The sender's claim that the member is unreachable is outdated, so gossip the newer state. Otherwise the sender
+      // The sender's claim that the member is unreachable is stale, so gossip the newer state. Otherwise the sender
       // may conclude that the member has stopped serving, and take over its work, such as a singleton.
       announce(index);
     }

@@ -253,7 +253,7 @@ class participant::protocol {
   /// Processes the claims in a ping for `keep_majority`. Records that the sender knows each current member that they
   /// mention, which `vote_ledger` needs for counting votes.
   ///
-  /// Returns corrections of the outdated claims, to be sent in the `ack`. The `ack` implicitly confirms all claims that
+  /// Returns corrections of the stale claims, to be sent in the `ack`. The `ack` implicitly confirms all claims that
   /// it does not correct.
   [[nodiscard]] std::vector<claim> record_ping_and_list_corrections(const member& from, std::span<const claim> news);
   /// With keep_majority, the answer to a ping counts as a vote that `asker` may keep doing its work. Returns the

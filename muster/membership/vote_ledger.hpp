@@ -104,7 +104,7 @@ class vote_ledger {
   };
   struct entry {
     member_ptr member;
-    std::uint64_t revision{1};  ///< rises when the member's state changes, so that outdated confirmations are ignored
+    std::uint64_t revision{1};  ///< rises when the member's state changes, so that stale confirmations are ignored
     instant added_at;
     instant reachable_since;
     std::optional<instant> unreachable_since;

@@ -14,7 +14,7 @@
 #include "muster/cluster/wire/link_greeting.hpp"
 #include "muster/cluster/wire/link_notices.hpp"
 #include "muster/links/batch.hpp"
-#include "muster/links/pace.hpp"
+#include "muster/links/credit_window.hpp"
 #include "muster/links/packet.hpp"
 #include "muster/message/inbound.hpp"
 #include "muster/message/remote_actor.hpp"

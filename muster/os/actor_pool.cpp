@@ -124,7 +124,7 @@ std::function<instant()> actor_pool::clock_for_senders() const { return metrics_
 duration actor_pool::blocking_delay() const { return parts_->shared.blocking_delay(); }
 
 actor_kernel::executor_figures actor_pool::thread_figures() const {
-  actor_kernel::executor_figures out = parts_->shared.figures();
+  actor_kernel::executor_figures out = parts_->shared.metrics();
   out.slow_turns = parts_->watch.slow_count();
   out.slow_shared_turns = parts_->watch.slow_shared_count();
   out.handlers = parts_->watch.running_handlers(now());

@@ -51,14 +51,14 @@ TEST(thread_counters, are_exact_with_more_threads_than_slots_and_after_their_exi
   run_in_threads(1, [] { EXPECT_LT(this_thread_slot(), thread_slots_max); });
 }
 
-TEST(a_figure_table, gives_all_threads_the_same_figures_for_a_name) {
-  figure_table<ask_figures> table;
+TEST(a_metric_table, gives_all_threads_the_same_metrics_for_a_name) {
+  metric_table<ask_metrics> table;
   run_in_threads(4, [&] {
     for (int name = 0; name < 250; ++name)
       table.of(work_kind::service, std::to_string(name)).count(ask_outcome::answered);
   });
   EXPECT_EQ(table.all().size(), 201U);
-  for (const auto* figures : table.all()) EXPECT_EQ(figures->outcome_count(0), figures->name == "(other)" ? 200U : 4U);
+  for (const auto* metrics : table.all()) EXPECT_EQ(metrics->outcome_count(0), metrics->name == "(other)" ? 200U : 4U);
 }
 
 class on_threads : public ::testing::Test {
@@ -67,7 +67,7 @@ class on_threads : public ::testing::Test {
 
   cell& measure(const any_ref& service) {
     auto& target = static_cast<cell&>(*refs::target(service));
-    target.meter().measure_as(figures_);
+    target.meter().measure_as(metrics_);
     return target;
   }
   void release() {
@@ -78,7 +78,7 @@ class on_threads : public ::testing::Test {
   std::atomic<bool> is_released_{false};
   std::atomic<int> progress_{0};
   actor_system system_{"test", {.runs_on = *os::actor_pool::make({.threads = 4})}};
-  work_figures& figures_{system_.kernel()->instruments().figures.of(work_kind::service, "test")};
+  work_metrics& metrics_{system_.kernel()->instruments().metrics.of(work_kind::service, "test")};
 };
 
 TEST_F(on_threads, each_message_is_counted_and_one_slow_handler_shows) {
@@ -91,13 +91,13 @@ TEST_F(on_threads, each_message_is_counted_and_one_slow_handler_shows) {
     for (int i = 0; i < 10'000; ++i) service.tell(i);
   });
   ASSERT_TRUE(tests::eventually([&] { return !measured.is_busy(); }));
-  EXPECT_EQ(figures_.outcome_count(0), 40'000U);
+  EXPECT_EQ(metrics_.outcome_count(0), 40'000U);
   EXPECT_EQ(measured.totals().handled_count(), 40'000U);
-  EXPECT_EQ(count_from_bucket(figures_.wait_time(), 0), 40'000U);
-  EXPECT_EQ(count_from_bucket(figures_.handler_time(), 0), 40'000U);
+  EXPECT_EQ(count_from_bucket(metrics_.wait_time(), 0), 40'000U);
+  EXPECT_EQ(count_from_bucket(metrics_.handler_time(), 0), 40'000U);
   static_assert(time_histogram::bounds_us[6] == 25'000);
-  EXPECT_GE(count_from_bucket(figures_.handler_time(), 7), 1U);
-  EXPECT_EQ(figures_.queued_count(), 0U);
+  EXPECT_GE(count_from_bucket(metrics_.handler_time(), 7), 1U);
+  EXPECT_EQ(metrics_.queued_count(), 0U);
 }
 
 TEST_F(on_threads, the_metrics_are_current_while_a_handler_blocks_in_the_middle_of_a_turn) {
@@ -107,8 +107,8 @@ TEST_F(on_threads, the_metrics_are_current_while_a_handler_blocks_in_the_middle_
   const cell& measured = measure(service);
   for (int i = 0; i < 10; ++i) service.tell(i);
   ASSERT_TRUE(tests::eventually([&] { return progress_ == 4; }));
-  EXPECT_EQ(figures_.outcome_count(0), 3U);
-  EXPECT_EQ(figures_.queued_count(), 6U);
+  EXPECT_EQ(metrics_.outcome_count(0), 3U);
+  EXPECT_EQ(metrics_.queued_count(), 6U);
   EXPECT_EQ(measured.measured_backlog(), 6U);
 }
 

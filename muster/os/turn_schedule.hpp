@@ -89,8 +89,8 @@ class turn_schedule {
     return system_.size() + std::min(waiting_for_thread(), free == 0 ? 0 : free - 1);
   }
   /// Counts neither the turns in the workers' queues, nor those that workers have started.
-  [[nodiscard]] actor_kernel::executor_figures figures() const {
-    return {.shared = shared_.figures(), .blocking = blocking_.figures(), .blocked_turns = detached_};
+  [[nodiscard]] actor_kernel::executor_figures metrics() const {
+    return {.shared = shared_.metrics(), .blocking = blocking_.metrics(), .blocked_turns = detached_};
   }
   [[nodiscard]] std::size_t blocking_max() const noexcept { return blocking_.running_max; }
   /// The number of blocking turns that must wait because the limit of concurrent blocking turns is reached.
@@ -118,7 +118,7 @@ class turn_schedule {
     std::size_t running{0};
     std::uint64_t started{0};
     turn_queue waiting{};
-    [[nodiscard]] actor_kernel::executor_figures::lane figures() const noexcept {
+    [[nodiscard]] actor_kernel::executor_figures::lane metrics() const noexcept {
       return {running_max, running, waiting.size(), started};
     }
     [[nodiscard]] std::size_t room() const noexcept { return running_max - running; }

@@ -113,12 +113,12 @@ void turn_threads::drain() {
 duration turn_threads::blocking_delay() {
   std::unique_lock lock{mutex_, std::defer_lock};
   lock_eagerly(lock);
-  return blocking_pace_.delay(schedule_.blocking_backlog(), schedule_.blocking_max(), now());
+  return blocking_estimate_.delay(schedule_.blocking_backlog(), schedule_.blocking_max(), now());
 }
 
-actor_kernel::executor_figures turn_threads::figures() {
+actor_kernel::executor_figures turn_threads::metrics() {
   const std::lock_guard lock{mutex_};
-  actor_kernel::executor_figures out = schedule_.figures();
+  actor_kernel::executor_figures out = schedule_.metrics();
   out.shared.started_turns = started_turns();
   for (const worker& each : workers_) out.shared.waiting_turns += each.size();
   return out;
@@ -248,12 +248,12 @@ void turn_threads::work() noexcept {
 
 void turn_threads::run_without_worker(thread_state& self, runnable& turn, pool_lock& lock) {
   const auto blocking_since = self.current_role == role::blocking ? std::optional{now()} : std::nullopt;
-  if (blocking_since) blocking_pace_.handle_started(*blocking_since);
+  if (blocking_since) blocking_estimate_.handle_started(*blocking_since);
   unlock_and_wake(lock);
   const auto kind = blocking_since ? next_slot::thread_kind::user : next_slot::thread_kind::system;
   runnable* const left = next_slot::run(pool_, turn, kind);
   lock_eagerly(lock);
-  if (blocking_since) blocking_pace_.handle_ended(now() - *blocking_since);
+  if (blocking_since) blocking_estimate_.handle_ended(now() - *blocking_since);
   // If no idle thread polls the sockets, poll them between turns. Otherwise a busy node would not answer the failure
   // detector's probes.
   if (poller_ && polling_ == 0) poll(lock, /*spin=*/duration{0}, /*timeout=*/duration{0});

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "muster/actor/executor.hpp"
-#include "muster/actor/kernel/blocking_pace.hpp"
+#include "muster/actor/kernel/blocking_estimate.hpp"
 #include "muster/actor/kernel/turn_watch.hpp"
 #include "muster/base/instant.hpp"
 #include "muster/os/consolidation.hpp"
@@ -74,7 +74,7 @@ class turn_threads {
   /// Estimates the time until a new blocking turn would finish; see `actor_executor::blocking_delay`.
   [[nodiscard]] duration blocking_delay();
   /// The pool's metrics, except those that `turn_watch` collects.
-  [[nodiscard]] actor_kernel::executor_figures figures();
+  [[nodiscard]] actor_kernel::executor_figures metrics();
   /// Returns the socket poller, which the first call creates. From then on, idle threads wait in the poller instead of
   /// on their `thread_parker`.
   [[nodiscard]] result<std::shared_ptr<socket_poller>> poller();
@@ -197,7 +197,7 @@ class turn_threads {
   std::shared_ptr<socket_poller> poller_;  // never changes once it is set
   bool is_interrupting_{false};            // the poller was interrupted, and no thread has received that event yet
   bool has_stream_{false};                 // a stream was queued since a thread last went to sleep
-  actor_kernel::blocking_pace blocking_pace_;
+  actor_kernel::blocking_estimate blocking_estimate_;
   monitor_state monitor_state_{monitor_state::idle};
   check_history checks_;
   bool is_stopping_{false};

@@ -28,7 +28,7 @@ class with_keep_majority : public hosts {
     return nodes_.run_until([&] { return std::ranges::count(singleton_history_.numbers, last_number_) == 1; },
                             seconds{10});
   }
-  void cut_off_until_forced_out(const std::string& name) {
+  void partitioned_until_forced_out(const std::string& name) {
     nodes_.split({name});
     ASSERT_TRUE(nodes_.run_until([&] { return has_ended(name); }, seconds{30}));
   }
@@ -66,7 +66,7 @@ TEST_F(with_keep_majority, a_newcomer_is_not_forced_out_by_members_that_have_end
 
 TEST_F(with_keep_majority, the_last_snapshot_of_a_node_that_was_forced_out_does_not_say_that_it_serves) {
   start_hosts({"A", "B", "C"});
-  cut_off_until_forced_out("C");
+  partitioned_until_forced_out("C");
   EXPECT_FALSE(nodes_.at("C").handle->members()->serves);
   nodes_.network.heal_all();
   nodes_.run(seconds{30});
@@ -82,7 +82,7 @@ class with_rejoin : public with_keep_majority {
 
 TEST_F(with_rejoin, a_node_that_was_forced_out_serves_again_once_the_network_has_healed) {
   start_hosts({"A", "B", "C"});
-  cut_off_until_forced_out("A");
+  partitioned_until_forced_out("A");
   nodes_.run(seconds{20});
   EXPECT_FALSE(serves("A"));
   nodes_.network.heal_all();
@@ -93,7 +93,7 @@ TEST_F(with_rejoin, a_node_that_was_forced_out_serves_again_once_the_network_has
 
 TEST_F(with_rejoin, a_node_waits_longer_after_each_attempt_that_fails) {
   start_hosts({"A", "B", "C"});
-  cut_off_until_forced_out("C");
+  partitioned_until_forced_out("C");
   nodes_.run(milliseconds{10});
   const auto squatter = nodes_.network.make_transport("at-C");
   ASSERT_TRUE(
@@ -107,7 +107,7 @@ TEST_F(with_rejoin, a_node_waits_longer_after_each_attempt_that_fails) {
 
 TEST_F(with_rejoin, a_node_that_is_asked_to_leave_stays_out) {
   start_hosts({"A", "B", "C"});
-  cut_off_until_forced_out("C");
+  partitioned_until_forced_out("C");
   nodes_.leave("C");
   nodes_.leave("B");
   nodes_.network.heal_all();
@@ -117,7 +117,7 @@ TEST_F(with_rejoin, a_node_that_is_asked_to_leave_stays_out) {
 
 TEST_F(with_rejoin, a_node_does_not_take_its_name_back_from_another_process) {
   start_hosts({"A", "B", "C"});
-  cut_off_until_forced_out("C");
+  partitioned_until_forced_out("C");
   actor_system other{"shop", {.runs_on = nodes_.executor, .log = nullptr}};
   cluster::options settings = nodes_.settings;
   settings.name = "C";

@@ -21,7 +21,7 @@ void dispatcher::add_to_backlog(state& locked, key_endpoint& to, erased_message_
 
 dispatcher::attempt dispatcher::deliver_to_leaving(state& locked, key_endpoint& to, erased_message_ptr& item,
                                                    const bytes& encoded) {
-  if (!locked.backlogs.contains(to.key())) return deliver(locked, to, item, local_actors::tenure::leaves);
+  if (!locked.backlogs.contains(to.key())) return deliver(locked, to, item, local_actors::handoff_stage::leaves);
   add_to_backlog(locked, to, std::move(item), encoded);
   return actor_kernel::tell_outcome::accepted;
 }
@@ -70,7 +70,7 @@ void dispatcher::settle_backlogs(state& locked) const {
     const bool is_own = table.is_leaving(left.to->hashed_key());
     const bool is_moving = is_own
                                ? !is_local && (table.has_successor() || table.remote_owner(left.to->slot()) != nullptr)
-                               : table.keeper_of(left.to->hashed_key()).has_value();
+                               : table.holder_of(left.to->hashed_key()).has_value();
     if (is_moving && !locked.is_closed) {
       ++next;
       continue;

@@ -10,7 +10,7 @@ namespace muster::placement {
 namespace {
 
 using actor_kernel::tell_outcome;
-using tenure = local_actors::tenure;
+using handoff_stage = local_actors::handoff_stage;
 
 std::uint8_t depth_of(const erased_message& item) noexcept { return item.request ? item.request->depth : 0; }
 
@@ -35,12 +35,12 @@ class encoded_message final : public outbound_message {  // NOLINT(cppcoreguidel
 }  // namespace
 
 bool dispatcher::state::is_direct(const key_endpoint& to) const {
-  return table.local()[to.slot()] && !waiting.contains(to.key()) && !table.keeper_of(to.hashed_key());
+  return table.local()[to.slot()] && !waiting.contains(to.key()) && !table.holder_of(to.hashed_key());
 }
 
 bool dispatcher::state::is_unroutable(const key_endpoint& to) const {
   return refuses == refusal::unroutable && !table.local()[to.slot()] && table.remote_owner(to.slot()) == nullptr &&
-         !table.keeper_of(to.hashed_key()) && !table.is_leaving(to.hashed_key());
+         !table.holder_of(to.hashed_key()) && !table.is_leaving(to.hashed_key());
 }
 
 // --- reads ---
@@ -57,7 +57,7 @@ std::optional<actor_node> dispatcher::node_of(std::string_view key) const {
   const key_hash hash = hash_of(setup_.kind, key);
   const std::size_t slot = slot_of(hash);
   return state_.with([&](const state& locked) -> std::optional<actor_node> {
-    if (locked.table.keeper_of(hash)) return std::nullopt;
+    if (locked.table.holder_of(hash)) return std::nullopt;
     if (locked.table.local()[slot]) return setup_.kernel->node();
     if (const actor_node* const owner = locked.table.remote_owner(slot)) return *owner;
     return std::nullopt;
@@ -101,11 +101,11 @@ bool dispatcher::has_room(const key_endpoint& to) const {
       // Messages are already waiting, so the sender should pause. But guests can keep a queue non-empty forever. In
       // that case, give local senders a share of the queue's limits, so that they do not starve.
       constexpr std::size_t share_divisor = 8;
-      return queue->second.front().item->is_from_guest() && locked.is_paced(to) &&
+      return queue->second.front().item->is_from_guest() && locked.is_throttled(to) &&
              locked.waiting_count <= setup_.options.waiting_max / share_divisor &&
              locked.waiting_bytes <= setup_.options.waiting_bytes_max / share_divisor;
     }
-    if (locked.table.keeper_of(to.hashed_key())) return false;
+    if (locked.table.holder_of(to.hashed_key())) return false;
     if (locked.table.local()[to.slot()]) {
       const auto actor = locked.actors->find(to);
       return !actor || actor->has_room();
@@ -120,15 +120,15 @@ actor_kernel::endpoint_ptr dispatcher::local_actor(const key_endpoint& to) const
   return state_.with([&](const state& locked) { return locked.is_direct(to) ? locked.actors->find(to) : nullptr; });
 }
 
-cluster::tenant_figures dispatcher::figures() const {
+cluster::lease_holder_metrics dispatcher::metrics() const {
   return state_.with([&](const state& locked) {
-    return cluster::tenant_figures{.kind = setup_.kind == layout::singleton ? "singleton" : "entities",
-                                   .name = setup_.name,
-                                   .actors = locked.actors ? locked.actors->size() : 0,
-                                   .waiting_messages = locked.waiting_count + locked.exempt_count,
-                                   .slots_gained = locked.slots_gained,
-                                   .slots_lost = locked.slots_lost,
-                                   .destroyed_coroutines = locked.actors ? locked.actors->lost_coroutines() : 0};
+    return cluster::lease_holder_metrics{.kind = setup_.kind == layout::singleton ? "singleton" : "entities",
+                                         .name = setup_.name,
+                                         .actors = locked.actors ? locked.actors->size() : 0,
+                                         .waiting_messages = locked.waiting_count + locked.exempt_count,
+                                         .slots_gained = locked.slots_gained,
+                                         .slots_lost = locked.slots_lost,
+                                         .destroyed_coroutines = locked.actors ? locked.actors->lost_coroutines() : 0};
   });
 }
 
@@ -137,7 +137,7 @@ cluster::tenant_figures dispatcher::figures() const {
 std::optional<tell_outcome> dispatcher::try_deliver(const key_endpoint& to, actor_kernel::undecoded_message& item) {
   if (!has_guest_traffic_ && cluster::is_guest_name(item.sender().name)) has_guest_traffic_ = true;
   return state_.with([&](state& locked) {
-    return locked.is_direct(to) ? locked.actors->deliver(to, item, tenure::stays) : std::nullopt;
+    return locked.is_direct(to) ? locked.actors->deliver(to, item, handoff_stage::stays) : std::nullopt;
   });
 }
 
@@ -147,7 +147,7 @@ bool dispatcher::try_send_away(std::string_view key, erased_message& item) {
   const bytes encoded = item.to_bytes();
   return state_.with([&](state& locked) {
     if (locked.is_closed || locked.table.local()[slot_of(hash)] || locked.waiting.contains(key)) return false;
-    const actor_node* const owner = locked.table.keeper_of(hash) ? nullptr : locked.table.remote_owner(slot_of(hash));
+    const actor_node* const owner = locked.table.holder_of(hash) ? nullptr : locked.table.remote_owner(slot_of(hash));
     return owner != nullptr && send_to_node(locked, *owner, key, item, encoded) == tell_outcome::accepted;
   });
 }
@@ -158,7 +158,7 @@ tell_outcome dispatcher::send(key_endpoint& to, erased_message_ptr& item) {
       const bool is_outsider =
           item->request && !item->is_forwarded() && actor_kernel::cell::running_here().value() == 0;
       if (locked.refuses != refusal::none && is_outsider) return tell_outcome::stopped;
-      return locked.is_direct(to) ? deliver(locked, to, item, tenure::stays) : std::nullopt;
+      return locked.is_direct(to) ? deliver(locked, to, item, handoff_stage::stays) : std::nullopt;
     });
     if (outcome) return *outcome;
   }
@@ -172,7 +172,7 @@ tell_outcome dispatcher::send(key_endpoint& to, erased_message_ptr& item) {
 tell_outcome dispatcher::send_or_queue(state& locked, key_endpoint& to, erased_message_ptr& item, bytes& encoded,
                                        message_queue& finished) const {
   if (locked.is_closed || (has_waiting_sender(*item) && locked.is_unroutable(to))) return tell_outcome::stopped;
-  const auto host = locked.table.keeper_of(to.hashed_key());
+  const auto host = locked.table.holder_of(to.hashed_key());
   const bool is_local = locked.table.local()[to.slot()];
   if (host && host->node != nullptr && item->sender() != nullptr && *item->sender() == *host->node) {
     add_to_backlog(locked, to, std::move(item), std::move(encoded));
@@ -229,7 +229,8 @@ bool dispatcher::can_wait(const state& locked, std::string_view key, std::size_t
          locked.waiting_bytes + size_bytes <= setup_.options.waiting_bytes_max;
 }
 
-dispatcher::attempt dispatcher::deliver(state& locked, const key_endpoint& to, erased_message_ptr& item, tenure stay) {
+dispatcher::attempt dispatcher::deliver(state& locked, const key_endpoint& to, erased_message_ptr& item,
+                                        handoff_stage stay) {
   if (!locked.actors) return std::nullopt;
   locked.actors->prepare(*item);
   const attempt outcome = locked.actors->deliver(to, *item, stay);
@@ -261,11 +262,11 @@ dispatcher::attempt dispatcher::send_to_node(state& locked, const actor_node& no
 
 dispatcher::attempt dispatcher::try_send(state& locked, const key_endpoint& to, erased_message_ptr& item,
                                          byte_view encoded) const {
-  if (locked.table.keeper_of(to.hashed_key())) return std::nullopt;
-  if (locked.table.local()[to.slot()]) return deliver(locked, to, item, tenure::stays);
+  if (locked.table.holder_of(to.hashed_key())) return std::nullopt;
+  if (locked.table.local()[to.slot()]) return deliver(locked, to, item, handoff_stage::stays);
   const actor_node* const owner = locked.table.remote_owner(to.slot());
   if (owner == nullptr) return std::nullopt;
-  if (item->is_from_guest() && locked.paces_guests) {
+  if (item->is_from_guest() && locked.throttles_guests) {
     const auto cluster_route = setup_.kernel->route();
     if (cluster_route && !cluster_route->has_room({*owner, to.path(), any_incarnation})) return std::nullopt;
   }
@@ -305,7 +306,7 @@ void dispatcher::flush_queue(state& locked, message_queue& queue, message_queue&
   const instant now = setup_.kernel->executor().now();
   // Do not let messages expire while their actor is being handed off. A handoff always finishes, but a slow handler or
   // a large backlog can make it take long.
-  if (!queue.empty() && now >= queue.front().deadline && locked.table.keeper_of(queue.front().to->hashed_key())) {
+  if (!queue.empty() && now >= queue.front().deadline && locked.table.holder_of(queue.front().to->hashed_key())) {
     for (waiting_message& entry : queue)
       entry.deadline = actor_kernel::deadline_after(now, setup_.options.waiting_timeout);
   }
@@ -313,7 +314,7 @@ void dispatcher::flush_queue(state& locked, message_queue& queue, message_queue&
   }
   if (queue.empty()) return;
   const key_endpoint& to = *queue.front().to;
-  if (const auto host = locked.table.keeper_of(to.hashed_key())) return flush_needed(locked, *host, queue, finished);
+  if (const auto host = locked.table.holder_of(to.hashed_key())) return flush_needed(locked, *host, queue, finished);
   if (!locked.is_unroutable(to)) return;
   for (auto next = queue.begin(); next != queue.end();) {
     const auto entry = next++;
@@ -321,12 +322,12 @@ void dispatcher::flush_queue(state& locked, message_queue& queue, message_queue&
   }
 }
 
-bool dispatcher::is_needed(const keeper& host, const waiting_message& entry) noexcept {
+bool dispatcher::is_needed(const holder& host, const waiting_message& entry) noexcept {
   if (entry.was_local && host.node == nullptr) return true;
   return host.needed_depth != 0 && depth_of(*entry.item) >= host.needed_depth;
 }
 
-void dispatcher::flush_needed(state& locked, const keeper& host, message_queue& queue, message_queue& finished) const {
+void dispatcher::flush_needed(state& locked, const holder& host, message_queue& queue, message_queue& finished) const {
   if (host.node == nullptr && !locked.table.is_leaving(queue.front().to->hashed_key())) return;
 
   // For each sender, its last message that the actor needs to finish its work.
@@ -477,7 +478,7 @@ void dispatcher::stop_stalled(const actor_kernel::stop_schedule& times) {
 bool dispatcher::lacks_singleton() const {
   return state_.with([&](const state& locked) {
     return locked.table.local()[0] && locked.actors->size() == 0 &&
-           !locked.table.keeper_of(hash_of(setup_.kind, singleton_key));
+           !locked.table.holder_of(hash_of(setup_.kind, singleton_key));
   });
 }
 

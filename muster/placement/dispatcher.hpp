@@ -16,7 +16,7 @@
 
 #include "muster/actor/kernel/guarded.hpp"
 #include "muster/actor/kernel/mount.hpp"
-#include "muster/cluster/tenant.hpp"
+#include "muster/cluster/lease_holder.hpp"
 #include "muster/placement/local_actors.hpp"
 #include "muster/placement/routes.hpp"
 
@@ -74,7 +74,7 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   [[nodiscard]] bool has_room(const key_endpoint& to) const;
   /// The actor of this node whose mailbox takes the key's messages now, or null.
   [[nodiscard]] actor_kernel::endpoint_ptr local_actor(const key_endpoint& to) const;
-  [[nodiscard]] cluster::tenant_figures figures() const;
+  [[nodiscard]] cluster::lease_holder_metrics metrics() const;
 
   // --- for the messages of guests (guest_queues.cpp) ---
 
@@ -86,7 +86,7 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   void flush_key(std::string_view key);
   /// Turns backpressure for guests on (the default) or off. With it, their messages wait here until the remote actor
   /// has room, so that a guest cannot flood another node.
-  void set_paces_guests(bool paces_guests);
+  void set_throttles_guests(bool throttles_guests);
   /// Forwards the messages of these guests without waiting for room. Returns those guests that have no message left
   /// here.
   [[nodiscard]] std::set<actor_node> release_guests(const std::set<actor_node>& guests);
@@ -150,7 +150,7 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   };
   static constexpr std::uint64_t other_nodes = UINT64_MAX;
 
-  using keeper = route_table::keeper;
+  using holder = route_table::holder;
 
   struct state {
     route_table table;
@@ -168,7 +168,7 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
     std::uint64_t slots_lost{0};
     std::optional<slot_set> told_slots;  ///< the next result of `take_told_slots`; unset before its first call
     refusal refuses{refusal::none};
-    bool paces_guests{true};
+    bool throttles_guests{true};
     bool is_closed{false};
 
     /// True if new messages for the key go straight to its actor on this node.
@@ -176,7 +176,7 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
     /// True if requests for the key are refused because no actor will take them before this node has left.
     [[nodiscard]] bool is_unroutable(const key_endpoint& to) const;
     /// True if only backpressure from the owning node can delay a guest's message for the key.
-    [[nodiscard]] bool is_paced(const key_endpoint& to) const;
+    [[nodiscard]] bool is_throttled(const key_endpoint& to) const;
   };
 
   [[nodiscard]] bool is_valid(std::string_view key) const noexcept;
@@ -188,7 +188,7 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   // The outcome of an attempt to send, or nullopt if the message has to wait.
   using attempt = std::optional<actor_kernel::tell_outcome>;
   [[nodiscard]] static attempt deliver(state& locked, const key_endpoint& to, erased_message_ptr& item,
-                                       local_actors::tenure stay);
+                                       local_actors::handoff_stage stay);
   /// Delivers a message to an actor that is being handed off. If the actor has already stopped and left unhandled
   /// messages, appends the message to those instead.
   [[nodiscard]] static attempt deliver_to_leaving(state& locked, key_endpoint& to, erased_message_ptr& item,
@@ -204,8 +204,8 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   void flush_queue(state& locked, message_queue& queue, message_queue& finished) const;
   /// Sends waiting messages to an actor that is still finishing its work on its old host. It sends only the asks that
   /// this work may depend on, and their senders' earlier messages.
-  void flush_needed(state& locked, const keeper& host, message_queue& queue, message_queue& finished) const;
-  [[nodiscard]] static bool is_needed(const keeper& host, const waiting_message& entry) noexcept;
+  void flush_needed(state& locked, const holder& host, message_queue& queue, message_queue& finished) const;
+  [[nodiscard]] static bool is_needed(const holder& host, const waiting_message& entry) noexcept;
   static void finish(state& locked, message_queue& queue, message_queue::iterator done,
                      actor_kernel::tell_outcome outcome, message_queue& finished);
 

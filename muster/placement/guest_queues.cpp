@@ -6,8 +6,8 @@
 
 namespace muster::placement {
 
-bool dispatcher::state::is_paced(const key_endpoint& to) const {
-  return paces_guests && table.remote_owner(to.slot()) != nullptr && !table.keeper_of(to.hashed_key());
+bool dispatcher::state::is_throttled(const key_endpoint& to) const {
+  return throttles_guests && table.remote_owner(to.slot()) != nullptr && !table.holder_of(to.hashed_key());
 }
 
 void dispatcher::queue_mark(std::string_view key, std::unique_ptr<actor_kernel::envelope> mark) {
@@ -31,8 +31,8 @@ void dispatcher::flush_key(std::string_view key) {
   reject_refused(finished);
 }
 
-void dispatcher::set_paces_guests(bool paces_guests) {
-  state_.with([&](state& locked) { locked.paces_guests = paces_guests; });
+void dispatcher::set_throttles_guests(bool throttles_guests) {
+  state_.with([&](state& locked) { locked.throttles_guests = throttles_guests; });
 }
 
 std::set<actor_node> dispatcher::release_guests(const std::set<actor_node>& guests) {
@@ -42,7 +42,7 @@ std::set<actor_node> dispatcher::release_guests(const std::set<actor_node>& gues
   state_.with([&](state& locked) {
     for (auto& [key, queue] : locked.waiting) {
       const key_endpoint& to = *queue.front().to;
-      const actor_node* owner = locked.is_paced(to) ? locked.table.remote_owner(to.slot()) : nullptr;
+      const actor_node* owner = locked.is_throttled(to) ? locked.table.remote_owner(to.slot()) : nullptr;
       for (auto next = queue.begin(); next != queue.end();) {
         const auto entry = next++;
         const actor_node* const sender = entry->item->sender();

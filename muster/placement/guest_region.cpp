@@ -46,7 +46,7 @@ void guest_region::on_stop(context& self) {
   for (const auto& [member, told] : std::map{detaching_}) end_detaching(member, ~slot_set{});
 }
 
-void guest_region::handle(context& self, cluster::tenant_news& update) {
+void guest_region::handle(context& self, cluster::lease_news& update) {
   members_ = std::move(update.members);
   if (update.leave_guard) {
     departure_ = {std::move(update.leave_guard),
@@ -58,7 +58,7 @@ void guest_region::handle(context& self, cluster::tenant_news& update) {
   if (!proxy_) ask(self, circle::gateway);
 }
 
-void guest_region::handle(context& /*self*/, const cluster::tenant_absent& notice) {
+void guest_region::handle(context& /*self*/, const cluster::lease_holder_absent& notice) {
   if (proxy_ && proxy_.address().node == notice.node) attachment_ = attachment::refused;
   detaching_.erase(notice.node);
 }

@@ -5,7 +5,7 @@
 #include <variant>
 
 #include "muster/actor/actor.hpp"
-#include "muster/cluster/tenant.hpp"
+#include "muster/cluster/lease_holder.hpp"
 #include "muster/cluster/wire/path_messages.hpp"
 #include "muster/placement/dispatcher.hpp"
 #include "muster/placement/proxy_messages.hpp"
@@ -18,7 +18,7 @@ struct guest_retry {
 };
 
 using guest_region_message =
-    std::variant<cluster::tenant_news, cluster::tenant_absent, cluster::path_answer, proxy_status, guest_retry>;
+    std::variant<cluster::lease_news, cluster::lease_holder_absent, cluster::path_answer, proxy_status, guest_retry>;
 
 /// Takes the place of the `region_actor` on a guest, which takes no part in handoffs. It sends all messages to one
 /// member that has the region, its *proxy*, which routes them as its own. Messages wait while the guest detaches from
@@ -45,8 +45,8 @@ class guest_region final : public actor<guest_region_message> {
     instant deadline;
   };
 
-  void handle(context& self, cluster::tenant_news& update);
-  void handle(context& self, const cluster::tenant_absent& notice);
+  void handle(context& self, cluster::lease_news& update);
+  void handle(context& self, const cluster::lease_holder_absent& notice);
   void handle(context& self, const cluster::path_answer& answer);
   void handle(context& self, proxy_status& received);
   void handle(context& self, guest_retry);

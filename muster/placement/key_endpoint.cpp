@@ -88,7 +88,7 @@ void key_endpoint::reject(const actor_kernel::envelope& item, dead_letter_reason
   const auto outcome = routed != nullptr && !routed->is_sendable() ? tell_outcome::unsendable : tell_outcome::too_large;
   system.dead_letter_sink().publish(actor_kernel::refs::any(this), *item.type(), reason, cause_of(outcome, *this));
   if (!item.request) return;
-  fail_request(system, *item.request, to_result(outcome, *this).error(), actor_kernel::request_fate::not_delivered);
+  fail_request(system, *item.request, to_result(outcome, *this).error(), actor_kernel::delivery_status::not_delivered);
 }
 
 }  // namespace muster::placement

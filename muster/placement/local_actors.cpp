@@ -32,14 +32,14 @@ bool local_actors::is_too_late_to_start(const actor_kernel::envelope& item) cons
 }
 
 std::optional<actor_kernel::tell_outcome> local_actors::deliver(const key_endpoint& to, actor_kernel::envelope& item,
-                                                                tenure stay) {
+                                                                handoff_stage stay) {
   if (!has_lease()) return std::nullopt;
   auto& actors = by_slot_[to.slot()];
   auto found = actors.find(to.key());
   if (found == actors.end()) {
     // A message does not start a singleton that stays on this node. Only `region_actor` does that, because it limits
     // the rate of restarts.
-    if (setup_.kind == layout::singleton && stay == tenure::stays) return std::nullopt;
+    if (setup_.kind == layout::singleton && stay == handoff_stage::stays) return std::nullopt;
     if (size_ >= setup_.options.entities_max) {
       setup_.record_refusal(request_outcome::mailbox_full);
       return actor_kernel::tell_outcome::full;
@@ -55,12 +55,12 @@ std::optional<actor_kernel::tell_outcome> local_actors::deliver(const key_endpoi
   }
   found->second.idle_sweeps = 0;
   const auto outcome = found->second.actor->offer(item);
-  if (stay == tenure::leaves) found->second.rules.advance(*found->second.actor, leaving_stage(to.slot()));
+  if (stay == handoff_stage::leaves) found->second.rules.advance(*found->second.actor, leaving_stage(to.slot()));
   // The actor may have stopped since the check above. Then the message must wait for the key's next actor.
   return outcome == actor_kernel::tell_outcome::stopped ? std::nullopt : std::optional{outcome};
 }
 
-actor_kernel::endpoint_ptr local_actors::start(std::size_t slot, std::string_view key, tenure stay) {
+actor_kernel::endpoint_ptr local_actors::start(std::size_t slot, std::string_view key, handoff_stage stay) {
   if (by_slot_[slot].contains(key)) return nullptr;
   auto args = actor_kernel::prepare_spawn({.kernel = setup_.kernel->share()}, setup_.options.actors, /*actor_type=*/{},
                                           /*can_restart=*/true);
@@ -70,14 +70,14 @@ actor_kernel::endpoint_ptr local_actors::start(std::size_t slot, std::string_vie
   args->path = fmt::format("{}/{}/{}", args->path, setup_.name, key);
   args->run_lease = lease_;
   args->history = history_;
-  args->figures = setup_.figures;
-  args->rules = std::make_unique<residence>(setup_.kind);
-  auto& rules = static_cast<residence&>(*args->rules);
+  args->metrics = setup_.metrics;
+  args->rules = std::make_unique<handoff_policy>(setup_.kind);
+  auto& rules = static_cast<handoff_policy&>(*args->rules);
   const auto new_cell = factory_.make_cell(*std::move(args), key, region_);
   if (!actor_kernel::add_and_start(new_cell, /*parent=*/nullptr)) return nullptr;
   const std::string_view path = new_cell->path();
   by_slot_[slot].emplace(path.substr(path.size() - key.size()), entry{new_cell, rules});
-  if (stay == tenure::stays) {
+  if (stay == handoff_stage::stays) {
     all_leaving_.reset(slot);
   } else if (const instant now = setup_.kernel->executor().now();
              now - leaving_since_[slot] >= setup_.options.handover_timeout) {
@@ -109,7 +109,7 @@ bool local_actors::stop_all(std::size_t slot) {
   if (!all_leaving_[slot]) {
     all_leaving_.set(slot);
     leaving_since_[slot] = setup_.kernel->executor().now();
-    const residence::stage first = leaving_stage(slot);
+    const handoff_policy::stage first = leaving_stage(slot);
     for (auto& [key, actor_entry] : by_slot_[slot]) actor_entry.rules.advance(*actor_entry.actor, first);
   }
   advance_leaving(slot);
@@ -122,8 +122,8 @@ bool local_actors::has_time(std::size_t slot) const {
   return setup_.kernel->executor().now() - leaving_since_[slot] < setup_.options.handover_timeout / 5 * 4;
 }
 
-residence::stage local_actors::leaving_stage(std::size_t slot) const {
-  using enum residence::stage;
+handoff_policy::stage local_actors::leaving_stage(std::size_t slot) const {
+  using enum handoff_policy::stage;
   if (!has_successor_) return finishes;
   if (!has_time(slot)) return closes;
   return setup_.kernel->executor().now() - leaving_since_[slot] < backlog_time ? moves : hands_over;
@@ -132,7 +132,7 @@ residence::stage local_actors::leaving_stage(std::size_t slot) const {
 void local_actors::advance_leaving(std::size_t slot) {
   if (by_slot_[slot].empty()) return;
   const instant now = setup_.kernel->executor().now();
-  const residence::stage due = leaving_stage(slot);
+  const handoff_policy::stage due = leaving_stage(slot);
   for (auto& [key, actor_entry] : by_slot_[slot]) {
     if (!actor_entry.is_leaving()) continue;
     actor_entry.rules.advance(*actor_entry.actor, due);

@@ -11,8 +11,8 @@
 #include "muster/actor/kernel/handler_history.hpp"
 #include "muster/actor/kernel/lease.hpp"
 #include "muster/placement/actor_factory.hpp"
+#include "muster/placement/handoff_policy.hpp"
 #include "muster/placement/kept_keys.hpp"
-#include "muster/placement/residence.hpp"
 #include "muster/placement/setup.hpp"
 
 namespace muster::placement {
@@ -35,19 +35,20 @@ class local_actors {
 
   /// Whether an actor stays on this node. An actor *leaves* if this node is giving up its slot. It then finishes its
   /// work, and stops as soon as it has none.
-  enum class tenure : std::uint8_t { stays, leaves };
+  enum class handoff_stage : std::uint8_t { stays, leaves };
 
   /// Sets the function that passes `item` to the actor's handler. Call it before `deliver`.
   void prepare(erased_message& item) const noexcept { item.set_deliver_function(factory_.deliver); }
   /// Passes the message to the actor for `to.key()`. An entity that is not running is started first, and so is a
-  /// singleton that is being handed off (`tenure::leaves`). The actor owns `item` if the outcome is `accepted`. Returns
-  /// nullopt if the caller should keep the message and try again later: there is no valid lease, the singleton has not
-  /// started, or the key's actor is stopping.
+  /// singleton that is being handed off (`handoff_stage::leaves`). The actor owns `item` if the outcome is `accepted`.
+  /// Returns nullopt if the caller should keep the message and try again later: there is no valid lease, the singleton
+  /// has not started, or the key's actor is stopping.
   [[nodiscard]] std::optional<actor_kernel::tell_outcome> deliver(const key_endpoint& to, actor_kernel::envelope& item,
-                                                                  tenure stay);
+                                                                  handoff_stage stay);
   /// Starts an actor for the key. Returns the new actor, or null if the key already has an actor or no actor can start
   /// now.
-  [[nodiscard]] actor_kernel::endpoint_ptr start(std::size_t slot, std::string_view key, tenure stay = tenure::stays);
+  [[nodiscard]] actor_kernel::endpoint_ptr start(std::size_t slot, std::string_view key,
+                                                 handoff_stage stay = handoff_stage::stays);
   struct remains {
     bool has_failed_to_start{false};
     std::vector<leftover> leftovers{};
@@ -57,11 +58,11 @@ class local_actors {
   [[nodiscard]] actor_kernel::endpoint_ptr find(const key_endpoint& to) const;
 
   /// Asks the slot's actors to finish their work and stop. Returns true if all have already ended. Until then, call
-  /// this function or `list_leaving` repeatedly. Both move each actor to the stage of its handoff (`residence`) that is
-  /// due, and stop waiting for its coroutines after `handover_timeout`.
+  /// this function or `list_leaving` repeatedly. Both move each actor to the stage of its handoff (`handoff_policy`)
+  /// that is due, and stop waiting for its coroutines after `handover_timeout`.
   [[nodiscard]] bool stop_all(std::size_t slot);
   void list_leaving(std::size_t slot, std::vector<kept_key>& keys);
-  /// Makes the slot's actors stop if, after `times.patient_until`, all their coroutines have stalled. See
+  /// Makes the slot's actors stop if, after `times.stall_deadline`, all their coroutines have stalled. See
   /// `life_driver::stop_when_stalled`.
   void stop_stalled(std::size_t slot, const actor_kernel::stop_schedule& times) const;
   void stop_idle(std::size_t slot);
@@ -75,16 +76,16 @@ class local_actors {
  private:
   struct entry {
     boost::intrusive_ptr<actor_kernel::cell> actor;
-    residence& rules;             // owned by `actor`
+    handoff_policy& rules;        // owned by `actor`
     std::uint8_t idle_sweeps{0};  // the calls of `stop_idle` since the last message
     bool is_stopping{false};      // the actor accepts no more messages
     bool is_overdue{false};       // the actor's handoff has exceeded `handover_timeout`
 
-    [[nodiscard]] bool is_leaving() const noexcept { return rules.current() != residence::stage::stays; }
+    [[nodiscard]] bool is_leaving() const noexcept { return rules.current() != handoff_policy::stage::stays; }
   };
 
   [[nodiscard]] bool is_too_late_to_start(const actor_kernel::envelope& item) const;
-  [[nodiscard]] residence::stage leaving_stage(std::size_t slot) const;
+  [[nodiscard]] handoff_policy::stage leaving_stage(std::size_t slot) const;
   /// True during the first 80% of the slot's `handover_timeout`. During that time, its actors still serve the asks that
   /// their coroutines may be waiting for.
   [[nodiscard]] bool has_time(std::size_t slot) const;

@@ -13,10 +13,10 @@ namespace muster {
 /// The options of a `cluster::singleton` or of `entities` on one node. Counts and times must be above zero.
 struct placement_options {
   /// After its start, this node runs neither the singleton nor an entity until it has seen this many members, including
-  /// itself. The default is 1. A new process cannot know whether it is cut off from a running cluster. A higher value
-  /// keeps such a process from starting duplicates of that cluster's actors. With the cluster option `keep_majority`
-  /// there is a second condition, which applies at all times: the number of reachable members must exceed half the
-  /// number of seeds (the addresses that a node contacts to join).
+  /// itself. The default is 1. A new process cannot know whether it is partitioned from a running cluster. A higher
+  /// value keeps such a process from starting duplicates of that cluster's actors. With the cluster option
+  /// `keep_majority` there is a second condition, which applies at all times: the number of reachable members must
+  /// exceed half the number of seeds (the addresses that a node contacts to join).
   std::optional<std::size_t> members_min{};
 
   /// The maximum number of messages that wait on this node for their actor to move or start. The messages for one

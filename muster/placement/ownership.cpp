@@ -46,7 +46,7 @@ void ownership::handle_lease(bool has_new_lease) {
 }
 
 void ownership::handle_status(const status& received) {
-  // Ignore outdated statuses, and senders that are not peers. This node records only the claims of peers, so it must
+  // Ignore stale statuses, and senders that are not peers. This node records only the claims of peers, so it must
   // not confirm the status of any other node. Ignoring is harmless, because the sender repeats its status.
   const auto found = peers_.find(received.from);
   if (found == peers_.end() || received.version < found->second.version) return;
@@ -226,12 +226,12 @@ std::vector<std::string> ownership::awaited_peers() const {
   return names;
 }
 
-kept_keys ownership::kept_for_routing(const peer& keeper) const {
+kept_keys ownership::kept_for_routing(const peer& holder) const {
   // For the keys in `early_slots`, keep routing through the slot's new owner, although their actors are still finishing
   // on the old host. This node may already have used that route, and changing it could reorder messages. The new owner
   // forwards the messages that those actors need.
-  const slot_set through_owner = keeper.early_slots & ~(open_ | closing_);
-  kept_keys keys = keeper.announced.kept;
+  const slot_set through_owner = holder.early_slots & ~(open_ | closing_);
+  kept_keys keys = holder.announced.kept;
   std::erase_if(keys, [&](const kept_key& key) { return through_owner[slot_of(key.hash)]; });
   return keys;
 }

@@ -24,7 +24,7 @@ namespace muster::placement {
 /// leaves opens a closing slot again if its peers need the actors.
 ///
 /// The *peers* are the other members of the cluster, except the *silenced* ones: unreachable members that are assumed
-/// to have stopped their actors (`cluster::tenant_news::silenced`). A *host* is a node that takes a share of the slots.
+/// to have stopped their actors (`cluster::lease_news::silenced`). A *host* is a node that takes a share of the slots.
 /// Each node sends its claims to its peers in a `status`, and a peer *confirms* a status by echoing the version number.
 /// Invariant: a slot opens only when every peer has confirmed this node's claim and does not claim the slot itself,
 /// except for keys that it keeps.
@@ -128,7 +128,7 @@ class ownership {
   [[nodiscard]] bool are_all_reachable() const;
   [[nodiscard]] bool has_enough_members() const noexcept;
   [[nodiscard]] bool is_host() const;
-  [[nodiscard]] kept_keys kept_for_routing(const peer& keeper) const;
+  [[nodiscard]] kept_keys kept_for_routing(const peer& holder) const;
   [[nodiscard]] slot_set abandoned_slots() const;
   void try_admit();
   void update_share();

@@ -9,7 +9,7 @@ void proxy::handle_request(const proxy_request& request) {
   current = request.detaches ? std::max(current, stage::detaching) : stage::attaching;
 }
 
-void proxy::handle_news(const cluster::tenant_news& update) {
+void proxy::handle_news(const cluster::lease_news& update) {
   status_.from = update.members->self;
   status_.reachable = update.members->reachable_nodes();
   status_.dead = update.dead;

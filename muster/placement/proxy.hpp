@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "muster/cluster/tenant.hpp"
+#include "muster/cluster/lease_holder.hpp"
 #include "muster/placement/ownership.hpp"
 #include "muster/placement/proxy_messages.hpp"
 
@@ -23,7 +23,7 @@ class proxy {
  public:
   void handle_request(const proxy_request& request);
   void handle_guest_gone(const actor_node& guest) { guests_.erase(guest); }
-  void handle_news(const cluster::tenant_news& update);
+  void handle_news(const cluster::lease_news& update);
   void handle_lost_tell(std::size_t slot) { newly_lossy_.set(slot); }
 
   /// Starts confirming the delivery for the `released` guests, which are detaching and have no message left on this

@@ -38,9 +38,9 @@ region::region(actor_system& system, const std::shared_ptr<cluster::node>& clust
   auto& instruments = system.kernel()->instruments();
   dispatcher_ = std::make_shared<dispatcher>(
       region_setup{system.kernel(), kind, std::string{name}, "/system/" + actor_name, std::move(options), types,
-                   &instruments.figures.of(work, name), &instruments.asks.of(work, name)});
+                   &instruments.metrics.of(work, name), &instruments.asks.of(work, name)});
   const spawn_options as_brief{.name = actor_name, .is_brief = true};
-  actor_ref<cluster::tenant_news> new_actor;
+  actor_ref<cluster::lease_news> new_actor;
   if (cluster_node->is_guest()) {
     new_actor = system.spawn_system<guest_region>(as_brief, dispatcher_);
   } else {
@@ -50,9 +50,9 @@ region::region(actor_system& system, const std::shared_ptr<cluster::node>& clust
   }
   // Let the dispatcher resolve the paths below the region's own, such as "/system/entities/cart/42".
   system.kernel()->add_mount(new_actor.path() + '/', dispatcher_);
-  cluster_node->add_tenant(new_actor, [weak = std::weak_ptr{dispatcher_}] {
+  cluster_node->add_lease_holder(new_actor, [weak = std::weak_ptr{dispatcher_}] {
     const auto source = weak.lock();
-    return source ? source->figures() : cluster::tenant_figures{};
+    return source ? source->metrics() : cluster::lease_holder_metrics{};
   });
 }
 

@@ -7,7 +7,7 @@
 #include <fmt/ranges.h>
 
 #include "muster/actor/kernel/kernel_state.hpp"
-#include "muster/actor/kernel/settling.hpp"
+#include "muster/actor/kernel/work_drain.hpp"
 #include "muster/membership/seed_wait.hpp"
 #include "muster/message/inbound.hpp"
 
@@ -33,8 +33,7 @@ actor_ref<proxy_status> region_of_guest(const region_setup& setup, const actor_n
   return message::remote_ref_of<proxy_status>(setup.kernel, {guest, setup.path, any_incarnation});
 }
 
-std::string obstacle_of_node(const cluster::tenant_news& update, std::size_t reachable_count,
-                             std::size_t needed_count) {
+std::string obstacle_of_node(const cluster::lease_news& update, std::size_t reachable_count, std::size_t needed_count) {
   const auto& members = *update.members;
   if (members.phase == cluster::phase::joining) {
     return "this node has not joined a cluster, because no seed has answered";
@@ -75,7 +74,7 @@ void region_actor::receive(context& self, region_message input) {
   self.call_when_drained();
 }
 
-void region_actor::handle(context& self, cluster::tenant_news& update) {
+void region_actor::handle(context& self, cluster::lease_news& update) {
   stranded_.set_reachable(update.members->reachable_nodes(), [&](const actor_node& lost) {
     return dispatcher_->sent_asks([&](const route_table& table, key_hash hash) { return table.is_at(hash, lost); });
   });
@@ -97,14 +96,14 @@ void region_actor::handle(context& self, cluster::tenant_news& update) {
   if (update.leave_guard && departure_ == departure::none) {
     departure_ = departure::awaits_guests;
     leave_guard_ = std::move(update.leave_guard);
-    handover_.backlogs_until = setup_.kernel->stop_times().settled_by;
-    handover_.guests_until = setup_.kernel->stop_times().patient_until;
+    handover_.backlogs_until = setup_.kernel->stop_times().work_drained_by;
+    handover_.guests_until = setup_.kernel->stop_times().stall_deadline;
     dispatcher_->take_guest_traffic();
     self.after(guests_timeout, region_timer::guests_wait);
   }
   // Once the node has left, reset `departure_`, because the actor system may join a cluster again.
   if (update.members->phase == cluster::phase::ended) departure_ = departure::none;
-  dispatcher_->set_paces_guests(departure_ == departure::none);
+  dispatcher_->set_throttles_guests(departure_ == departure::none);
 }
 
 void region_actor::handle(context& self, const proxy_request& request) {
@@ -130,21 +129,21 @@ void region_actor::start_handover_timer(context& self) {
   handover_.timer = self.after(setup_.options.handover_timeout, region_timer::handover_timeout);
 }
 
-void region_actor::begin_settling(context& self) {
+void region_actor::begin_draining(context& self) {
   if (departure_ != departure::awaits_successor) return;
-  departure_ = departure::settles;
+  departure_ = departure::drains;
   self.cancel(handover_.timer);
   auto& times = stop_times_.emplace(setup_.kernel->stop_times());
   // Shorten the wait for this node's unfinished work, to leave time for the handoff.
-  times.settled_by = actor_kernel::deadline_after(times.patient_until, times.stall_time);
-  actor_kernel::settle(setup_.kernel, times, actor_kernel::placed_actors::included,
-                       [region = self.self()] { region.tell(node_settled{}); });
+  times.work_drained_by = actor_kernel::deadline_after(times.stall_deadline, times.stall_time);
+  actor_kernel::drain_work(setup_.kernel, times, actor_kernel::placed_actors::included,
+                           [region = self.self()] { region.tell(node_drained{}); });
 }
 
-void region_actor::handle(context& self, const node_settled&) {
-  if (departure_ != departure::settles) return;
+void region_actor::handle(context& self, const node_drained&) {
+  if (departure_ != departure::drains) return;
   departure_ = departure::serves_peers;
-  self.after(stop_times_->settled_by - self.now(), region_timer::peers_wait);
+  self.after(stop_times_->work_drained_by - self.now(), region_timer::peers_wait);
 }
 
 void region_actor::begin_handover(context& self) {
@@ -157,20 +156,20 @@ void region_actor::begin_handover(context& self) {
 void region_actor::advance_departure(context& self) {
   using refusal = dispatcher::refusal;
   const bool lacks_successor = !core_.has_other_hosts() && !is_gathering();
-  if (lacks_successor && (has_factory_ || core_.has_claiming_peers())) begin_settling(self);
+  if (lacks_successor && (has_factory_ || core_.has_claiming_peers())) begin_draining(self);
   if (!has_factory_ || !core_.is_needed_by_peers()) begin_handover(self);
 
-  core_.set_needs_actors(departure_ == departure::awaits_successor || departure_ == departure::settles);
+  core_.set_needs_actors(departure_ == departure::awaits_successor || departure_ == departure::drains);
   const bool awaits_successor = has_quorum_ && is_leaving() && departure_ != departure::hands_over;
   core_.set_awaits_successor(awaits_successor);
   core_.set_stands_in(awaits_successor && has_factory_);
   const refusal without_successor = departure_ == departure::hands_over ? refusal::unroutable
-                                    : departure_ >= departure::settles  ? refusal::outsiders
+                                    : departure_ >= departure::drains   ? refusal::outsiders
                                                                         : refusal::none;
   dispatcher_->set_refusal(lacks_successor ? without_successor : refusal::none);
 }
 
-void region_actor::update_host_conditions(context& self, const cluster::tenant_news& update) {
+void region_actor::update_host_conditions(context& self, const cluster::lease_news& update) {
   const std::size_t quorum = update.seed_count / 2 + 1;
   // The option `members_min` applies only until this node is first *admitted*, that is, allowed to run the actors.
   const std::size_t needed_count =
@@ -187,9 +186,9 @@ void region_actor::update_host_conditions(context& self, const cluster::tenant_n
         event{severity::info, "waiting_for_members"}.with("name", setup_.name).with("members_min", needed_count));
   }
   // A node may run actors only under a *lease*. With `keep_majority`, the lease needs the votes of other members
-  // (docs/internals/protocols/placement.md). Suppose that node A is cut off, and B and C restart. A's lease still rests
-  // on the votes of the old B and C. The new B and C do not know about A, and form a second cluster. So they must run
-  // no actors until those votes have expired, which `first_host_timer_` measures.
+  // (docs/internals/protocols/placement.md). Suppose that node A is partitioned, and B and C restart. A's lease still
+  // rests on the votes of the old B and C. The new B and C do not know about A, and form a second cluster. So they must
+  // run no actors until those votes have expired, which `first_host_timer_` measures.
   //
   // The wait applies only to a *first host*: a node that sees no other member that may run the actors. Until the timer
   // fires, such a node starts the actors only if it sees as many members as there are seeds. The timer then lowers this
@@ -251,7 +250,7 @@ void region_actor::handle(context& self, region_timer timer) {
       self.after(guests_timeout, region_timer::guests_wait);
       return;
     case region_timer::successor_wait:
-      if (core_.has_local_slots()) begin_settling(self);
+      if (core_.has_local_slots()) begin_draining(self);
       return;
     case region_timer::peers_wait: return begin_handover(self);
     case region_timer::handover_timeout:
@@ -337,7 +336,7 @@ bool region_actor::review_kept(context& self, const slot_set& stopping) {
 }
 
 void region_actor::warn_of_destroyed_coroutines(context& self) {
-  const std::uint64_t total = dispatcher_->figures().destroyed_coroutines;
+  const std::uint64_t total = dispatcher_->metrics().destroyed_coroutines;
   const std::uint64_t count = total - std::exchange(reported_coroutines_, total);
   if (count == 0) return;
   self.write(event{severity::warning, "coroutines_destroyed"}

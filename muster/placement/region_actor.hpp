@@ -5,7 +5,7 @@
 #include <string>
 #include <variant>
 
-#include "muster/cluster/tenant.hpp"
+#include "muster/cluster/lease_holder.hpp"
 #include "muster/placement/dispatcher.hpp"
 #include "muster/placement/ownership.hpp"
 #include "muster/placement/proxy.hpp"
@@ -27,14 +27,15 @@ enum class region_timer : std::uint8_t {
 };
 
 /// Reports that this leaving node has finished all work that might still have sent to the singleton or the entities.
-struct node_settled {
+struct node_drained {
   static constexpr bool skips_dead_letter = true;
 };
 
-/// The region's actor is a *tenant* of the cluster node (see tenant.hpp). `tenant_news` carries that node's state.
-/// `tenant_absent` names another node that does not have this region.
-using region_message = std::variant<cluster::tenant_news, cluster::tenant_absent, status, host_request, actor_ended,
-                                    region_timer, node_settled, proxy_request, cluster::tenant_lost_tell>;
+/// The region's actor is a *lease holder* of the cluster node (see lease_holder.hpp). `lease_news` carries that node's
+/// state. `lease_holder_absent` names another node that does not have this region.
+using region_message =
+    std::variant<cluster::lease_news, cluster::lease_holder_absent, status, host_request, actor_ended, region_timer,
+                 node_drained, proxy_request, cluster::lease_holder_lost_tell>;
 
 /// The system actor that manages one singleton or one kind of entities on this node (see `region`). `core_` decides
 /// which of those actors run here. This actor passes its input to `core_`, and applies the decisions to the
@@ -50,19 +51,19 @@ class region_actor final : public actor<region_message> {
   void on_stop(context& self) override;
 
  private:
-  void handle(context& self, cluster::tenant_news& update);
-  void handle(context&, const cluster::tenant_absent& notice) { core_.handle_absent(notice.node); }
-  void handle(context&, const cluster::tenant_lost_tell& lost) {
+  void handle(context& self, cluster::lease_news& update);
+  void handle(context&, const cluster::lease_holder_absent& notice) { core_.handle_absent(notice.node); }
+  void handle(context&, const cluster::lease_holder_lost_tell& lost) {
     proxy_.handle_lost_tell(slot_of(setup_.kind, lost.key));
   }
   void handle(context&, const status& received) { core_.handle_status(received); }
   void handle(context& self, host_request& request);
   void handle(context& self, const actor_ended& notice);
   void handle(context& self, region_timer timer);
-  void handle(context& self, const node_settled&);
+  void handle(context& self, const node_drained&);
   void handle(context& self, const proxy_request& request);
 
-  void update_host_conditions(context& self, const cluster::tenant_news& update);
+  void update_host_conditions(context& self, const cluster::lease_news& update);
   /// Carries out the effects. Returns true if that gave `core_` new input; then call `core_.poll_effects` again.
   bool apply(context& self, ownership::effects effects);
   /// Forwards the messages of detaching guests, and sends the guests their `proxy_status`. Returns true if that gave
@@ -70,7 +71,7 @@ class region_actor final : public actor<region_message> {
   bool serve_guests(context& self);
   void begin_departure(context& self);
   void start_handover_timer(context& self);
-  void begin_settling(context& self);
+  void begin_draining(context& self);
   void begin_handover(context& self);
   void advance_departure(context& self);
   /// Rebuilds the list of keys whose actors are still finishing their work here, or schedules that if it is not due
@@ -92,7 +93,7 @@ class region_actor final : public actor<region_message> {
   /// The stages of leaving the cluster. First the node's guests get a moment to send their last messages. Then its
   /// actors keep running until another node claims them, or until no unfinished work on this or another leaving node
   /// can need them.
-  enum class departure : std::uint8_t { none, awaits_guests, awaits_successor, settles, serves_peers, hands_over };
+  enum class departure : std::uint8_t { none, awaits_guests, awaits_successor, drains, serves_peers, hands_over };
   enum class review : std::uint8_t { none, scheduled, due };
   /// The deadlines for the handoff of a leaving node.
   struct handover_limit {
@@ -123,7 +124,7 @@ class region_actor final : public actor<region_message> {
   // Set while this node leaves the singleton to other hosts, after repeated failures to start it. The node offers to
   // host again when this time has passed and no other host is left.
   std::optional<instant> hosting_paused_until_;
-  std::shared_ptr<const cluster::member_snapshot> members_;  // null before the first `tenant_news`
+  std::shared_ptr<const cluster::member_snapshot> members_;  // null before the first `lease_news`
   // The condition under which this node offers to host, if it is able to.
   ownership::offer offer_{ownership::offer::always};
   bool has_quorum_{true};  // the number of reachable members exceeds half the number of seeds
@@ -137,9 +138,9 @@ class region_actor final : public actor<region_message> {
   std::uint64_t reported_coroutines_{0};
   std::shared_ptr<void> leave_guard_;  // the node cannot leave the cluster while this is held
   handover_limit handover_;
-  // Delays the start of the region's actors if this node sees no other node that may run them. A node that is cut off
-  // may still be running them, until its lease expires (see `update_host_conditions`).
-  // The optional is set while the node has `lease_` and reaches enough members, even after the timer has fired.
+  // Delays the start of the region's actors if this node sees no other node that may run them. A node that is
+  // partitioned may still be running them, until its lease expires (see `update_host_conditions`). The optional is set
+  // while the node has `lease_` and reaches enough members, even after the timer has fired.
   std::optional<timer_id> first_host_timer_;
 };
 

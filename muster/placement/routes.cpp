@@ -9,16 +9,16 @@ const actor_node* route_table::remote_owner(std::size_t slot) const {
   return owner == current_.remote.end() ? nullptr : &owner->first;
 }
 
-std::optional<route_table::keeper> route_table::keeper_of(key_hash hash) const {
-  if (const kept_key* const own = find_kept(own_kept_, hash)) return keeper{nullptr, own->needed_depth};
+std::optional<route_table::holder> route_table::holder_of(key_hash hash) const {
+  if (const kept_key* const own = find_kept(own_kept_, hash)) return holder{nullptr, own->needed_depth};
   for (const auto& [node, keys] : current_.kept) {
-    if (const kept_key* const found = find_kept(keys, hash)) return keeper{&node, found->needed_depth};
+    if (const kept_key* const found = find_kept(keys, hash)) return holder{&node, found->needed_depth};
   }
   return std::nullopt;
 }
 
 bool route_table::is_at(key_hash hash, const actor_node& host) const {
-  const auto kept_by = keeper_of(hash);
+  const auto kept_by = holder_of(hash);
   const actor_node* const node = kept_by ? kept_by->node : remote_owner(slot_of(hash));
   return node != nullptr && *node == host;
 }

@@ -26,7 +26,7 @@ class route_table {
  public:
   /// The old host on which an actor is finishing its work during a handoff. Meanwhile, other messages for the actor
   /// wait on every node.
-  struct keeper {
+  struct holder {
     const actor_node* node;  ///< null for this node
     std::uint8_t needed_depth;
   };
@@ -34,7 +34,7 @@ class route_table {
   [[nodiscard]] const slot_set& local() const noexcept { return current_.local; }
   [[nodiscard]] bool has_successor() const noexcept { return current_.has_successor; }
   [[nodiscard]] const actor_node* remote_owner(std::size_t slot) const;
-  [[nodiscard]] std::optional<keeper> keeper_of(key_hash hash) const;
+  [[nodiscard]] std::optional<holder> holder_of(key_hash hash) const;
   /// True if the key's actor is on the remote node `host`. That is the node on which the actor is still finishing its
   /// work, if any, and otherwise the owner of its slot.
   [[nodiscard]] bool is_at(key_hash hash, const actor_node& host) const;

@@ -5,7 +5,7 @@
 namespace muster::placement {
 
 void region_setup::record_refusal(request_outcome reason) const {
-  kernel->instruments().handle_refusal(figures, path, reason);
+  kernel->instruments().handle_refusal(metrics, path, reason);
 }
 
 }  // namespace muster::placement

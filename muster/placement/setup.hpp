@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "muster/actor/kernel/work_figures.hpp"
+#include "muster/actor/kernel/work_metrics.hpp"
 #include "muster/placement/key_endpoint.hpp"
 #include "muster/placement/options.hpp"
 #include "muster/placement/slots.hpp"
@@ -27,8 +27,8 @@ struct region_setup {
   std::string path;  ///< the path of the `region_actor`, which is the same on all nodes
   placement_options options;
   key_endpoint::accepted_types types;
-  actor_kernel::work_figures* figures{nullptr};
-  actor_kernel::ask_figures* asks{nullptr};
+  actor_kernel::work_metrics* metrics{nullptr};
+  actor_kernel::ask_metrics* asks{nullptr};
 };
 
 }  // namespace muster::placement

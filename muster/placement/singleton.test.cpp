@@ -72,7 +72,7 @@ TEST_F(a_singleton, runs_on_both_sides_without_keep_majority_until_the_partition
   EXPECT_EQ(singleton_history_.running_on.size(), 1U);
 }
 
-TEST_F(a_singleton, does_not_start_twice_when_new_processes_are_cut_off_from_their_seeds) {
+TEST_F(a_singleton, does_not_start_twice_when_new_processes_are_partitioned_from_their_seeds) {
   nodes_.settings.membership.keep_majority = true;
   seeds_ = {"A", "B", "C", "D", "E"};
   start_hosts({"A", "B", "C"});

@@ -35,7 +35,7 @@ class early_messages::queue {
   void add(message kept) {
     // During a shutdown, do not start a new wait for a missing service. The shutdown waits for buffered messages, so a
     // timer that keeps sending to that service would delay it again and again.
-    const bool is_too_late = messages_.empty() && owner_->kernel_->is_settling() && kept.rule == if_none::waits;
+    const bool is_too_late = messages_.empty() && owner_->kernel_->is_draining() && kept.rule == if_none::waits;
     if (is_too_late) kept.rule = if_none::gives_up;
     if (!owner_->has_room()) return target_->publish_unrouted();
     ++owner_->count_;

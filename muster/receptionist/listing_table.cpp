@@ -275,15 +275,15 @@ void listing_table::rebuild_some() {
   if (rebuild_scan_->bucket_count != published_->bucket_count()) {
     rebuild_scan_ = rebuild_scan{0, published_->bucket_count()};
   }
-  const auto outdated = published_->find_outdated(rebuild_scan_->next_bucket, buckets_per_call);
-  for (const any_key& key : outdated.keys) {
+  const auto stale = published_->find_stale(rebuild_scan_->next_bucket, buckets_per_call);
+  for (const any_key& key : stale.keys) {
     const snapshot_ptr before{published_->peek(key)};
     const snapshot_ptr after = with_unreachable(before, unreachable_);
     row_count_ -= before->size() - (after ? after->size() : 0);
     published_->put(key, after);
   }
-  rebuild_scan_->next_bucket = outdated.next;
-  if (outdated.next != 0) return;  // 0 means that the scan is complete
+  rebuild_scan_->next_bucket = stale.next;
+  if (stale.next != 0) return;  // 0 means that the scan is complete
   rebuild_scan_.reset();
   if (unreachable_ && !unreachable_->gone.empty()) end_hiding();
 }

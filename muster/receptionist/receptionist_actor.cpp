@@ -28,7 +28,7 @@ void measure_as_service(actor_kernel::endpoint& target, std::string_view key) {
   if (!owner) return;
   auto& actor = static_cast<actor_kernel::cell&>(*owner);
   if (actor.meter().shared() != nullptr) return;
-  actor.meter().measure_as(actor.shared_kernel()->instruments().figures.of(actor_kernel::work_kind::service, key));
+  actor.meter().measure_as(actor.shared_kernel()->instruments().metrics.of(actor_kernel::work_kind::service, key));
 }
 
 }  // namespace

@@ -105,17 +105,17 @@ void routed_ask::attempt_after(duration delay) {
 }
 
 void routed_ask::give_up_unsent(error cause) {
-  give_up(with_fate(std::move(cause), actor_kernel::request_fate::not_delivered));
+  give_up(with_delivery_status(std::move(cause), actor_kernel::delivery_status::not_delivered));
 }
 
-actor_kernel::ask_figures& routed_ask::figures_of(std::string_view key) const {
+actor_kernel::ask_metrics& routed_ask::metrics_of(std::string_view key) const {
   return kernel_->instruments().asks.of(actor_kernel::work_kind::service, key);
 }
 
-void routed_ask::count(actor_kernel::ask_figures& figures, const error* failure) const {
+void routed_ask::count(actor_kernel::ask_metrics& metrics, const error* failure) const {
   using actor_kernel::ask_outcome;
   const auto outcome = failure != nullptr ? actor_kernel::outcome_of_ask(*failure) : ask_outcome::answered;
-  figures.count(outcome == ask_outcome::refused && !has_routee() ? ask_outcome::no_actor : outcome);
+  metrics.count(outcome == ask_outcome::refused && !has_routee() ? ask_outcome::no_actor : outcome);
 }
 
 error routed_ask::last_error() const { return last_refusal_ && has_routee() ? *last_refusal_ : no_actor_error(); }

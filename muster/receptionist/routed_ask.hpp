@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "muster/actor/actor.hpp"
-#include "muster/actor/kernel/work_figures.hpp"
+#include "muster/actor/kernel/work_metrics.hpp"
 
 namespace muster::receptionist {
 
@@ -46,9 +46,9 @@ class routed_ask : public std::enable_shared_from_this<routed_ask> {
   virtual void give_up(error cause) = 0;
 
   void handle_refusal(const any_ref& routee, error cause);
-  [[nodiscard]] actor_kernel::ask_figures& figures_of(std::string_view key) const;
+  [[nodiscard]] actor_kernel::ask_metrics& metrics_of(std::string_view key) const;
   /// Counts the ask's outcome in the metrics. `failure` is null if the ask was answered.
-  void count(actor_kernel::ask_figures& figures, const error* failure) const;
+  void count(actor_kernel::ask_metrics& metrics, const error* failure) const;
 
   const std::shared_ptr<actor_kernel::kernel_state> kernel_;
   actor_kernel::cell* const asker_;
@@ -101,12 +101,12 @@ class typed_routed_ask final : public routed_ask {
   void give_up(error cause) override { finish(fail(std::move(cause))); }
   void finish(reply answer) {
     if (has_ended_.exchange(true)) return;
-    count(figures_, answer ? nullptr : &answer.error());
+    count(metrics_, answer ? nullptr : &answer.error());
     complete_(std::move(answer));
   }
 
   const Router router_;
-  actor_kernel::ask_figures& figures_{figures_of(router_.name_in_metrics())};
+  actor_kernel::ask_metrics& metrics_{metrics_of(router_.name_in_metrics())};
   Request request_;
   Complete complete_;
   std::atomic<bool> has_ended_{false};

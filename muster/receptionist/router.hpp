@@ -103,7 +103,7 @@ class router {
   /// if the router has no actor.
   [[nodiscard]] result<void> try_tell(T message) const {
     const auto to = pick(message);
-    if (!to) return fail(with_fate(missing_routee(), actor_kernel::request_fate::not_delivered));
+    if (!to) return fail(with_delivery_status(missing_routee(), actor_kernel::delivery_status::not_delivered));
     derived().before_sending();
     return to.try_tell(std::move(message));
   }

@@ -65,8 +65,8 @@ void snapshot_table::set_unreachable(unreachable_ptr unreachable) {
   if (before != nullptr) rcu_.retire([before] { (void)unreachable_ptr{before, /*add_ref=*/false}; });
 }
 
-snapshot_table::outdated_keys snapshot_table::find_outdated(std::size_t from_bucket, std::size_t buckets_max) const {
-  outdated_keys out;
+snapshot_table::stale_keys snapshot_table::find_stale(std::size_t from_bucket, std::size_t buckets_max) const {
+  stale_keys out;
   const table& current = *table_.load(std::memory_order_relaxed);
   const unreachable_origins* const unreachable = unreachable_.load(std::memory_order_relaxed);
   const std::size_t end = std::min(current.buckets.size(), from_bucket + buckets_max);

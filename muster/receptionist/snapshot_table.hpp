@@ -41,13 +41,13 @@ class snapshot_table {
   void put(const any_key& key, snapshot_ptr snapshot);
   /// Replaces the set of unreachable members.
   void set_unreachable(unreachable_ptr unreachable);
-  /// The keys in a range of buckets whose snapshots have outdated reachability. The writer rebuilds these snapshots, so
+  /// The keys in a range of buckets whose snapshots have stale reachability. The writer rebuilds these snapshots, so
   /// that `find` need not copy them. `next` is the bucket at which to continue, or 0 at the end.
-  struct outdated_keys {
+  struct stale_keys {
     std::vector<any_key> keys;
     std::size_t next{0};
   };
-  [[nodiscard]] outdated_keys find_outdated(std::size_t from_bucket, std::size_t buckets_max) const;
+  [[nodiscard]] stale_keys find_stale(std::size_t from_bucket, std::size_t buckets_max) const;
   /// Visits all snapshots. No resize may be in progress.
   template <typename Visit>
   void for_each(Visit&& visit) const {
@@ -59,7 +59,7 @@ class snapshot_table {
     }
   }
   /// Advances a resize by up to `buckets_max` buckets. Returns true if no resize is in progress afterwards. Only then
-  /// may you call `find_outdated` or `for_each`.
+  /// may you call `find_stale` or `for_each`.
   bool try_finish_resize(std::size_t buckets_max);
   [[nodiscard]] std::size_t bucket_count() const noexcept {
     return table_.load(std::memory_order_relaxed)->buckets.size();

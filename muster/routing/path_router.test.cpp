@@ -112,7 +112,7 @@ TEST_F(path_routing, loses_no_message_when_a_member_leaves_and_does_not_delay_th
   EXPECT_FALSE(router_on_b.pick({}));
 }
 
-TEST_F(path_routing, skips_members_that_are_cut_off_or_killed_until_they_return) {
+TEST_F(path_routing, skips_members_that_are_partitioned_or_killed_until_they_return) {
   start_workers(3);
   const auto workers = router_on("A");
   for (const duration split_duration : {seconds{0}, seconds{30}}) {  // shorter and longer than the removal timeout

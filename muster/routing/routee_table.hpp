@@ -62,7 +62,7 @@ class routee_table {
 
   /// Whether the member is reachable and the table still waits for it to answer whether it has an actor at the path.
   [[nodiscard]] bool is_awaited(const actor_node& node, const candidate& entry) const;
-  /// Returns a special address whose watch ends when the member's `answer` becomes outdated, because an actor at the
+  /// Returns a special address whose watch ends when the member's `answer` becomes stale, because an actor at the
   /// path starts or stops.
   [[nodiscard]] actor_address answer_watch_target(const actor_node& node, actor_incarnation answer) const;
   void ask(const actor_node& node);

@@ -72,7 +72,7 @@ TEST_F(coroutines_in_a_cluster, a_coroutine_does_not_resume_after_its_lease_has_
   EXPECT_EQ(std::ranges::count(notes, "a answers"), 0);
 }
 
-TEST_F(coroutines_in_a_cluster, a_node_that_is_cut_off_destroys_the_coroutine_before_the_successor_starts) {
+TEST_F(coroutines_in_a_cluster, a_node_that_is_partitioned_destroys_the_coroutine_before_the_successor_starts) {
   start();
   begin_job(1h);
   nodes_->partition({"a"});

@@ -81,7 +81,7 @@ TEST_F(a_guest, leaves_a_gateway_that_is_silent) {
   EXPECT_EQ(nodes_->ask("guest", printer_on(guest, gateway), page{}), gateway);
 }
 
-TEST_F(a_guest, that_is_cut_off_knows_that_and_stays_ready_and_keeps_its_watches) {
+TEST_F(a_guest, that_is_partitioned_knows_that_and_stays_ready_and_keeps_its_watches) {
   const auto guest = add_guest();
   const auto ended = std::make_shared<bool>(false);
   guest

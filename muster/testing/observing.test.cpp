@@ -242,7 +242,7 @@ TEST_F(observed, a_key_for_each_customer_makes_a_bounded_number_of_labels) {
     return metric(fmt::format(R"(requests_total{{kind="service",name="{}",outcome="handled"}})", name));
   };
   const service_key<int> odd_key{"\"\n\xff"};
-  for (std::size_t i = 0; i < actor_kernel::figure_table<actor_kernel::work_figures>::names_max + 10; ++i) {
+  for (std::size_t i = 0; i < actor_kernel::metric_table<actor_kernel::work_metrics>::names_max + 10; ++i) {
     const auto actor = hosts_.at("a").offer(i == 0 ? odd_key : service_key<int>{std::to_string(i)}, [](int) {});
     nodes_.advance(100ms);
     actor.tell(1);

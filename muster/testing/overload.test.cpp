@@ -33,7 +33,7 @@ struct peek {
 
 const cluster_key<job> job_key{"jobs"};
 const cluster_key<job> back_key{"back"};
-constexpr duration patience = 1s;
+constexpr duration timeout = 1s;
 
 struct counts {
   int begun{0};
@@ -87,7 +87,7 @@ class under_load : public ::testing::TestWithParam<std::uint64_t> {
     return worker;
   }
   [[nodiscard]] asker service() const {
-    return [jobs = hosts_.at("c").service(job_key)] { return jobs.ask(job{}, patience); };
+    return [jobs = hosts_.at("c").service(job_key)] { return jobs.ask(job{}, timeout); };
   }
   /// Asks `count` times after each `interval`, and waits for the outcomes.
   std::vector<result<std::string>> load(const asker& ask, int count, duration interval, duration length) {
@@ -122,7 +122,7 @@ class under_load : public ::testing::TestWithParam<std::uint64_t> {
       writers_.emplace(nodes_["c"].system, nodes_["c"].cluster, "writer");
       nodes_.advance(1s);
     }
-    return [this] { return nodes_["c"].system.ask(writers_->ref(std::to_string(++keys_)), Request{}, patience); };
+    return [this] { return nodes_["c"].system.ask(writers_->ref(std::to_string(++keys_)), Request{}, timeout); };
   }
   std::uint64_t letters(const std::string& name, dead_letter_reason reason) {
     return nodes_[name].system.dead_letters().count(reason);
@@ -150,7 +150,7 @@ TEST_P(under_load, a_hash_router_does_not_send_one_user_to_other_workers) {
   for (const char* name : {"a", "b"}) offer(name);
   for (const auto& strategy : {by_hash, router::prefer_local(by_hash), users_own}) {
     const router workers{hosts_.at("c").receptionist(), job_key, strategy};
-    const auto outcomes = load([&] { return workers.ask(job{}, patience); }, 1, 5ms, 3s);
+    const auto outcomes = load([&] { return workers.ask(job{}, timeout); }, 1, 5ms, 3s);
     EXPECT_EQ(answerers(outcomes).size(), 1U);
     EXPECT_LT(answered(outcomes), outcomes.size() / 2);
   }
@@ -161,7 +161,7 @@ TEST_P(under_load, a_hash_router_stays_with_a_full_mailbox_but_not_with_a_worker
   std::map<std::string, actor_ref<job>> workers;
   for (const char* name : {"a", "b"}) workers[name] = offer(name, {.mailbox = {.capacity = 1}});
   const router by_user{hosts_.at("c").receptionist(), job_key, router::by_hash([](const job&) { return "user"; })};
-  const asker ask = [&] { return by_user.ask(job{}, patience); };
+  const asker ask = [&] { return by_user.ask(job{}, timeout); };
   const auto first = answerers(load(ask, 10, 100ms, 100ms));
   ASSERT_EQ(first.size(), 1U);
   nodes_[*first.begin()].system.stop(workers.at(*first.begin()), stop_when::now);
@@ -178,7 +178,7 @@ TEST_P(under_load, other_strategies_pass_a_refused_request_to_another_worker) {
   };
   for (const auto& workers : {hosts_.at("c").service(job_key, {.prefers_local = true}),
                               group_router<job>{hosts_.at("c").receptionist(), job_key, in_turn}}) {
-    EXPECT_EQ(answered(load([&] { return workers.ask(job{}, patience); }, 20, 1s, 1s)), 20U);
+    EXPECT_EQ(answered(load([&] { return workers.ask(job{}, timeout); }, 20, 1s, 1s)), 20U);
   }
 }
 
@@ -189,7 +189,7 @@ TEST_P(under_load, one_peak_does_not_make_a_half_idle_service_refuse_for_good) {
   const asker ask = service();
   for (int i = 0; i < 300; ++i, nodes_.advance(10ms)) (void)ask();
   EXPECT_GT(letters("a", dead_letter_reason::overloaded), 0U);
-  nodes_.advance(patience);
+  nodes_.advance(timeout);
   EXPECT_EQ(answered(load(ask, 35, 1500ms, 6s)), 4 * 35U);
 }
 
@@ -197,9 +197,9 @@ TEST_P(under_load, a_burst_that_fits_is_not_refused_after_slow_requests_or_an_ex
   offer("a");
   const auto jobs = hosts_.at("c").service(job_key);
   for (int i = 0; i < 5; ++i) (void)jobs.ask(job{300ms}, 5s);
-  (void)jobs.ask(job{}, patience);
+  (void)jobs.ask(job{}, timeout);
   nodes_.advance(1400ms);
-  EXPECT_EQ(answered(load([&] { return jobs.ask(job{1ms}, patience); }, 200, 1s, 1s)), 200U);
+  EXPECT_EQ(answered(load([&] { return jobs.ask(job{1ms}, timeout); }, 200, 1s, 1s)), 200U);
   EXPECT_EQ(letters("a", dead_letter_reason::expired), 1U);
 }
 
@@ -231,7 +231,7 @@ TEST_P(under_load, an_actor_can_opt_out_of_refusals_or_of_expiry_too) {
 TEST_P(under_load, entities_with_blocking_writes_answer_in_time_at_twice_their_capacity) {
   const auto outcomes = load(writers<job>(/*loads=*/false), 4, 10ms, 6s);
   EXPECT_GE(answered(outcomes, /*first=*/1200), 500U) << "of 600";
-  nodes_.advance(patience);
+  nodes_.advance(timeout);
   EXPECT_EQ(done_.begun, done_.finished);
   EXPECT_EQ(answered(load(writers<job>(/*loads=*/false), 150, 1s, 2s)), 300U);
 }
@@ -269,7 +269,7 @@ TEST_P(under_load, a_service_in_front_of_a_slow_singleton_refuses_before_its_han
       });
   nodes_.advance(2s);
   EXPECT_GE(answered(load(service(), 1, 10ms, 8s), /*first=*/400), 160U) << "of 200";
-  nodes_.advance(patience);
+  nodes_.advance(timeout);
   EXPECT_EQ(failed_steps, 0);
   EXPECT_EQ(answered(load(service(), 30, 1s, 3s)), 90U);
 }
@@ -284,7 +284,7 @@ TEST_P(under_load, a_service_refuses_before_its_calls_with_the_same_timeout_are_
   hosts_.at("a").offer(
       job_key, {.coroutines_max = 10'000},
       [&, back = singleton_at(hosts_.at("a")).ref()](auto& self, job wanted) -> awaitable<std::string> {
-        auto step = self.ask(back, wanted, patience);
+        auto step = self.ask(back, wanted, timeout);
         co_await step;
         if (!step && self.now() >= learnt_by) ++late_failures;
         co_return step.outcome();
@@ -300,7 +300,7 @@ TEST_P(under_load, a_service_refuses_before_its_calls_with_the_same_timeout_are_
 TEST_P(under_load, long_polls_that_time_out_refuse_nothing) {
   offer("a", {.coroutines_max = 10'000});
   const auto jobs = hosts_.at("c").service(job_key);
-  (void)load([&] { return jobs.ask(job{3s}, patience); }, 1, 10ms, 6s);
+  (void)load([&] { return jobs.ask(job{3s}, timeout); }, 1, 10ms, 6s);
   EXPECT_EQ(done_.begun, 600);
 }
 

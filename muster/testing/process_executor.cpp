@@ -20,11 +20,11 @@ void process_executor::execute(runnable& work) {
 void process_executor::start_blocking_turns() {
   while (running_blocking_turns_ < blocking_threads_ && !waiting_blocking_turns_.empty()) {
     ++running_blocking_turns_;
-    blocking_pace_.handle_started(now());
+    blocking_estimate_.handle_started(now());
     clock_.at(std::max(clock_.now(), paused_until_) + blocking_turn_time_,
               [this, work = waiting_blocking_turns_.front()] {
                 --running_blocking_turns_;
-                blocking_pace_.handle_ended(blocking_turn_time_);
+                blocking_estimate_.handle_ended(blocking_turn_time_);
                 run_turn(*work);
                 start_blocking_turns();
               });

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "muster/actor/executor.hpp"
-#include "muster/actor/kernel/blocking_pace.hpp"
+#include "muster/actor/kernel/blocking_estimate.hpp"
 #include "muster/actor/kernel/timer_key.hpp"
 #include "muster/base/any_duration.hpp"
 #include "muster/base/prng.hpp"
@@ -45,7 +45,7 @@ class process_executor final : public actor_executor {
   void execute(runnable& work) override;
   [[nodiscard]] instant now() const override { return clock_.now() - clock_lag_; }
   [[nodiscard]] duration blocking_delay() const override {
-    return blocking_pace_.delay(waiting_blocking_turns_.size(), blocking_threads_, now());
+    return blocking_estimate_.delay(waiting_blocking_turns_.size(), blocking_threads_, now());
   }
   void wake_at(instant deadline, std::shared_ptr<runnable> work) override;
   [[nodiscard]] bool wait(const std::atomic<bool>& flag, instant deadline) override;
@@ -66,7 +66,7 @@ class process_executor final : public actor_executor {
   duration blocking_turn_time_{0};
   std::size_t running_blocking_turns_{0};
   std::deque<runnable*> waiting_blocking_turns_;
-  actor_kernel::blocking_pace blocking_pace_;
+  actor_kernel::blocking_estimate blocking_estimate_;
   std::map<const runnable*, instant> alarms_;  // the deadline of the latest `wake_at` for each runnable
 };
 

@@ -291,7 +291,7 @@ TEST_P(a_request, whose_reply_to_waits_for_a_timer_is_answered_before_its_node_s
   EXPECT_EQ(wait(std::move(answer)), "late");
 }
 
-TEST_P(a_request, that_comes_while_its_node_settles_is_refused_and_safe_to_repeat) {
+TEST_P(a_request, that_comes_while_its_node_drains_is_refused_and_safe_to_retry) {
   offer("a", {.coroutines_max = 2});
   const auto worker = hosts_.at("c").service(job_key).pick({});
   auto open = ask(3s);

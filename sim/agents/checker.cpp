@@ -8,13 +8,13 @@ namespace muster::sim::agents {
 namespace {
 
 using catalog::health;
-using muster::agents::knowledge;
+using muster::agents::agent_snapshot;
 using muster::services::service;
 
 /// Enough to reconnect, to notice silence, for the grace to end, and to change the source.
 constexpr duration settling_time = std::chrono::seconds{8};
-/// The same, and a roll call.
-constexpr duration inquiry_time = std::chrono::seconds{14};
+/// The same, and a comparison of the lists of live agents.
+constexpr duration confirmation_time = std::chrono::seconds{14};
 constexpr duration spreading_time = std::chrono::milliseconds{200};
 /// Two writes of the slowest disk, and the wait for the source.
 constexpr duration answer_time_max = std::chrono::seconds{7};
@@ -53,13 +53,13 @@ void checker::require(bool holds, std::size_t agent, std::string_view problem, s
 
 // --- What happens ---
 
-void checker::on_started(std::size_t agent, const std::shared_ptr<const knowledge>& first, bool remembers) {
-  histories_.record(first->picture.local);
+void checker::on_started(std::size_t agent, const std::shared_ptr<const agent_snapshot>& first, bool remembers) {
+  histories_.record(first->snapshot.local);
   if (!remembers) histories_.forget_reader(agent);
   auto& self = agents_.at(agent);
   self.keys.try_emplace(std::string{steady}, key_state{.answered = {.version = 1}});
   for (auto& [key, state] : self.keys) {
-    const auto found = version_in(first->picture.local, key);
+    const auto found = version_in(first->snapshot.local, key);
     const auto answered_ticket = state.answered.ticket;
     const bool was_unanswered = std::ranges::any_of(
         state.unanswered, [&](const auto& entry) { return entry.first > answered_ticket && entry.second == found; });
@@ -124,18 +124,18 @@ void checker::on_want(std::size_t agent, const std::string& topic) {
 
 // --- After each turn ---
 
-void checker::on_turn(std::size_t agent, const std::shared_ptr<const knowledge>& next, std::size_t inputs) {
+void checker::on_turn(std::size_t agent, const std::shared_ptr<const agent_snapshot>& next, std::size_t inputs) {
   auto& self = agents_.at(agent);
   if (next) {
     const auto before = std::exchange(self.known, next);
-    if (!before->picture.local.instances.is_same_as(next->picture.local.instances) ||
-        before->picture.local.host != next->picture.local.host) {
+    if (!before->snapshot.local.instances.is_same_as(next->snapshot.local.instances) ||
+        before->snapshot.local.host != next->snapshot.local.host) {
       self.changed_at = clock_.now();
-      histories_.record(next->picture.local);
+      histories_.record(next->snapshot.local);
     }
     const auto older = options_.is_mixed ? "" : histories_.find_regression(agent, *next);
     require(older.empty(), agent, "it shows an older state after a newer one", older);
-    check_indices(agent, before->picture.services, next->picture.services, inputs);
+    check_indices(agent, before->snapshot.services, next->snapshot.services, inputs);
     if (options_.is_gentle) check_steadiness(agent);
   }
   check_own(agent);
@@ -143,7 +143,7 @@ void checker::on_turn(std::size_t agent, const std::shared_ptr<const knowledge>&
 
 void checker::check_own(std::size_t agent) {
   const auto& self = agents_.at(agent);
-  const auto& local = self.known->picture.local;
+  const auto& local = self.known->snapshot.local;
   for (const auto& [key, state] : self.keys) {
     auto last = state.answered;
     if (!state.unanswered.empty() && state.unanswered.rbegin()->first > last.ticket) {
@@ -177,7 +177,7 @@ void checker::check_indices(std::size_t agent, const muster::services::view& bef
 
 void checker::check_steadiness(std::size_t agent) {
   auto& self = agents_.at(agent);
-  const auto* shown = self.known->picture.services.find(steady);
+  const auto* shown = self.known->snapshot.services.find(steady);
   if (shown == nullptr) return require(false, agent, "its own steady instance is gone");
   std::set<std::string> passing;
   for (const auto* one : shown->callable(health::passing)) passing.insert(one->host_name());
@@ -224,7 +224,7 @@ std::size_t checker::check_progress() {
 void checker::check_health(std::size_t agent) {
   const auto& self = agents_.at(agent);
   for (const auto& [key, state] : self.keys) {
-    const auto* found = self.known->picture.local.instances.get(key);
+    const auto* found = self.known->snapshot.local.instances.get(key);
     if (found == nullptr || clock_.now() < state.changed_at + health_time_max) continue;
     require((found->content->status() == health::passing) == state.is_healthy, agent, "its health is wrong", key);
   }
@@ -254,7 +254,7 @@ checker::contact checker::contact_between(std::size_t reader, std::size_t owner)
     found.insert(contact_of(reader, replica) == contact::heard ? contact_of(owner, replica) : contact::unsettled);
   }
   if (found.size() > 1 && found.contains(contact::heard) && !found.contains(contact::unsettled)) {
-    return !options_.is_mixed && clock_.now() >= changed_at + inquiry_time ? contact::heard : contact::unsettled;
+    return !options_.is_mixed && clock_.now() >= changed_at + confirmation_time ? contact::heard : contact::unsettled;
   }
   if (found == std::set{contact::lost, contact::removed}) return contact::lost;
   return found.size() == 1 ? *found.begin() : contact::unsettled;
@@ -262,7 +262,7 @@ checker::contact checker::contact_between(std::size_t reader, std::size_t owner)
 
 void checker::check_mirror(std::size_t reader, std::size_t owner, contact expected) {
   const auto& self = agents_.at(reader);
-  const auto& view = self.known->picture.services;
+  const auto& view = self.known->snapshot.services;
   const auto name = name_of(at_agent, owner);
   require(owner == reader || self.known->has_source, reader, "it reaches a replica, but has no source");
   const auto is_due = [&](const std::string& topic) {
@@ -282,7 +282,7 @@ void checker::check_mirror(std::size_t reader, std::size_t owner, contact expect
     }
   }
   if (expected != contact::heard) return;
-  const auto& local = agents_.at(owner).known->picture.local;
+  const auto& local = agents_.at(owner).known->snapshot.local;
   for (const auto& entry : local.instances) {
     const auto& record = *entry.value.content;
     require(view.has(record.instance.name), reader, "the mirror lacks a service", record.instance.name);

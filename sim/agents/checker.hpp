@@ -8,7 +8,7 @@
 #include <set>
 #include <string>
 #include <vector>
-#include "muster/grid/services/agents/knowledge.hpp"
+#include "muster/grid/services/agents/agent_snapshot.hpp"
 #include "sim/agents/histories.hpp"
 #include "sim/agents/sessions.hpp"
 
@@ -27,7 +27,7 @@ inline constexpr std::string_view steady = "steady";
 /// - Once the routes have settled, a mirror shows exactly what each agent owns that any of its replicas hears. The
 ///   instances of the others are critical, and later gone.
 /// - A mirror never shows an older state of an instance after a newer one, unless it has removed the machine.
-/// - A server that is cut off keeps what it knew, and says that it is stale.
+/// - A server that is partitioned keeps what it knew, and says that it is stale.
 /// - In a gentle run, no steady instance flaps.
 class checker {
  public:
@@ -36,7 +36,7 @@ class checker {
     std::size_t replicas{};
     duration remove_after{};
     bool is_gentle{};
-    bool is_mixed{};  ///< a replica of 0.3.0 gives neither versions nor testimony
+    bool is_mixed{};  ///< a replica of 0.3.0 gives neither versions nor the status of single machines
   };
 
   checker(const options& settings, const scheduler& clock, const sessions& network)
@@ -49,7 +49,8 @@ class checker {
   /// Only an agent with an odd index gets checks of its node, which would make its steady instance fail.
   [[nodiscard]] static bool has_node_checks(std::size_t agent) { return agent % 2 == 1; }
 
-  void on_started(std::size_t agent, const std::shared_ptr<const muster::agents::knowledge>& first, bool remembers);
+  void on_started(std::size_t agent, const std::shared_ptr<const muster::agents::agent_snapshot>& first,
+                  bool remembers);
   void on_stopped(std::size_t agent, bool is_clean);
   void on_serving(std::size_t replica, bool serves);
   void on_isolated(std::size_t server, instant end) { isolation_ = {server, clock_.now(), end}; }
@@ -59,12 +60,13 @@ class checker {
   void on_program(std::size_t agent, const std::string& id, bool is_healthy);
   void on_want(std::size_t agent, const std::string& topic);
   /// `next` is null if nothing has changed. Two inputs in a turn may undo each other, and still change an index.
-  void on_turn(std::size_t agent, const std::shared_ptr<const muster::agents::knowledge>& next, std::size_t inputs);
+  void on_turn(std::size_t agent, const std::shared_ptr<const muster::agents::agent_snapshot>& next,
+               std::size_t inputs);
 
   /// Checks the promises that have a time limit. Returns how many pairs of a mirror and an owner it could judge.
   std::size_t check_progress();
 
-  [[nodiscard]] const muster::agents::knowledge& knowledge_of(std::size_t agent) const {
+  [[nodiscard]] const muster::agents::agent_snapshot& snapshot_of(std::size_t agent) const {
     return *agents_.at(agent).known;
   }
   void require(bool holds, std::size_t agent, std::string_view problem, std::string_view subject = {});
@@ -88,7 +90,7 @@ class checker {
     bool is_edit;
   };
   struct agent_state {
-    std::shared_ptr<const muster::agents::knowledge> known{};  ///< null while it is down
+    std::shared_ptr<const muster::agents::agent_snapshot> known{};  ///< null while it is down
     std::map<std::string, key_state> keys{};
     std::map<std::uint64_t, call> calls{};
     std::map<std::string, instant> wanted_since{};
@@ -108,7 +110,7 @@ class checker {
   void check_indices(std::size_t agent, const muster::services::view& before, const muster::services::view& after,
                      std::size_t inputs);
   void check_steadiness(std::size_t agent);
-  /// Whether the server is cut off, or has only just returned.
+  /// Whether the server is partitioned, or has only just returned.
   [[nodiscard]] bool is_isolated(std::size_t agent) const;
   void check_mirror(std::size_t reader, std::size_t owner, contact expected);
   /// What all the replicas from which the reader may read must think of the owner.

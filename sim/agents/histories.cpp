@@ -18,11 +18,11 @@ void histories::record(const catalog::hosted& owner) {
   }
 }
 
-std::string histories::find_regression(std::size_t reader, const muster::agents::knowledge& known) {
+std::string histories::find_regression(std::size_t reader, const muster::agents::agent_snapshot& known) {
   for (const auto& [owner, instances] : states_) {
     for (const auto& [at, states] : instances) {
       auto& position = positions_[reader][at];
-      const auto* shown = known.picture.services.find(at);
+      const auto* shown = known.snapshot.services.find(at);
       const bool is_followed =
           known.topics.get(at.first) != nullptr || known.topics.get(muster::agents::everything) != nullptr;
       if (known.stamps.get(owner) == nullptr || !is_followed) {

@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 #include <vector>
-#include "muster/grid/services/agents/knowledge.hpp"
+#include "muster/grid/services/agents/agent_snapshot.hpp"
 
 namespace muster::sim::agents {
 
@@ -16,7 +16,7 @@ class histories {
   void record(const catalog::hosted& owner);
   void forget_reader(std::size_t reader) { positions_.erase(reader); }
   /// Returns the name of an instance whose state is older than one that the reader has shown before, or nothing.
-  [[nodiscard]] std::string find_regression(std::size_t reader, const muster::agents::knowledge& known);
+  [[nodiscard]] std::string find_regression(std::size_t reader, const muster::agents::agent_snapshot& known);
 
  private:
   using place = muster::services::place;

@@ -106,7 +106,7 @@ class simulation {
     std::size_t inputs{0};  ///< in this turn
     std::map<std::string, catalog::registration> disk;
     std::vector<core::stored_change> being_written;
-    std::optional<core::stored_knowledge> knowledge;
+    std::optional<core::stored_snapshot> agent_snapshot;
     bool has_rebooted{false};  ///< since the last write
     std::array<bool, programs_per_agent> has_failed{};
   };
@@ -150,10 +150,10 @@ class simulation {
   [[nodiscard]] session_event sabotaged(session_event happened) const {
     if (defect_ < sabotage::drops_versions || happened.what != session_event::kind::data) return happened;
     auto message = core::decode_to_agent(happened.content).value();
-    auto* given = std::get_if<core::testimony>(&message);
+    auto* given = std::get_if<core::machine_status>(&message);
     auto* update = std::get_if<core::stamped_update>(&message);
-    auto* present = std::get_if<core::attendance>(&message);
-    if (defect_ == sabotage::hides_cut && present != nullptr) present->is_cut_off = false;
+    auto* present = std::get_if<core::live_agents_digest>(&message);
+    if (defect_ == sabotage::hides_cut && present != nullptr) present->is_partitioned = false;
     if (defect_ == sabotage::drops_versions && given != nullptr) given->stamp.version = {};
     if (defect_ == sabotage::drops_versions && update != nullptr) {
       for (auto& stamp : update->stamps) stamp.version = {};
@@ -184,11 +184,11 @@ class simulation {
         .name = name, .address = fmt::format("10.0.0.{}", index + 1), .role = catalog::host_role::agent};
     self.core = std::make_unique<core::agent>(core::agent::options{host, settings_, random_(), random_.chance(1, 2)},
                                               found, wall_clock_ms(), clock_.now());
-    const bool remembers = self.knowledge.has_value();
-    if (remembers) self.core->restore(*std::exchange(self.knowledge, std::nullopt), wall_clock_ms(), clock_.now());
+    const bool remembers = self.agent_snapshot.has_value();
+    if (remembers) self.core->restore(*std::exchange(self.agent_snapshot, std::nullopt), wall_clock_ms(), clock_.now());
     network_.start(at_agent, index);
     auto effects = self.core->poll_ready(wall_clock_ms(), clock_.now());
-    checker_.on_started(index, effects.knowledge, remembers);
+    checker_.on_started(index, effects.agent_snapshot, remembers);
     perform(index, std::move(effects));
     want(index, std::string{steady});
   }
@@ -216,7 +216,7 @@ class simulation {
       checker_.on_answer(index, caller.value(), answer.has_value());
     }
     for (const auto& entry : effects.events) checker_.require(entry.name != "agent_refused", index, "it is refused");
-    checker_.on_turn(index, effects.knowledge, std::exchange(self.inputs, 0));
+    checker_.on_turn(index, effects.agent_snapshot, std::exchange(self.inputs, 0));
     checker_.require(self.core->next_deadline() > clock_.now(), index, "its deadline has passed, so it would spin");
     wake(at_agent, index, self.core->next_deadline());
   }
@@ -399,9 +399,9 @@ class simulation {
     if (is_clean) {
       self.core->handle_stop();
       turn_agent(index);
-      if (const auto& known = checker_.knowledge_of(index); known.facts) {
-        self.knowledge = known.to_store(wall_clock_ms(), clock_.now());
-        self.knowledge->is_handed_over = has_machine;
+      if (const auto& known = checker_.snapshot_of(index); known.facts) {
+        self.agent_snapshot = known.to_store(wall_clock_ms(), clock_.now());
+        self.agent_snapshot->is_handed_over = has_machine;
       }
     }
     checker_.on_stopped(index, is_clean && has_machine);

@@ -26,7 +26,7 @@ enum class sabotage : std::uint8_t {
 /// cut, and processes stop or are killed.
 ///
 /// A third of the seeds are *gentle*: they have one fault at a time, and only those that must make nothing flap. In
-/// some of these the replicas are servers, and a server is cut off as a whole.
+/// some of these the replicas are servers, and a server is partitioned as a whole.
 [[nodiscard]] run_outcome run_seed(std::uint64_t seed, const seed_options& options);
 
 }  // namespace muster::sim::agents

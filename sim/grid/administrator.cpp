@@ -239,7 +239,7 @@ void administrator::restore_running(machine& master) {
 void administrator::start() {
   while (!steps_.empty()) {
     step_began_at_ = step_began_at_.value_or(run_.now());
-    if (!steps_.front().is_done() && run_.now() - *step_began_at_ < steps_.front().patience) break;
+    if (!steps_.front().is_done() && run_.now() - *step_began_at_ < steps_.front().timeout) break;
     steps_.pop_front();
     step_began_at_.reset();
   }
@@ -253,8 +253,8 @@ void administrator::then(std::function<void()> action) {
   });
 }
 
-void administrator::await(std::function<bool()> condition, duration patience) {
-  steps_.push_back({std::move(condition), patience});
+void administrator::await(std::function<bool()> condition, duration timeout) {
+  steps_.push_back({std::move(condition), timeout});
 }
 
 void administrator::stop(machine& one) {

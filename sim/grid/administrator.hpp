@@ -64,12 +64,12 @@ class administrator {
  private:
   struct step {
     std::function<bool()> is_done;
-    duration patience;
+    duration timeout;
   };
 
   void then(std::function<void()> action);
-  /// Goes on without the condition after `patience`.
-  void await(std::function<bool()> condition, duration patience = seconds{40});
+  /// Goes on without the condition after `timeout`.
+  void await(std::function<bool()> condition, duration timeout = seconds{40});
   void stop(machine& one);
   void await_serving(machine& server);
   void pause_takeover(bool pauses);

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "muster/grid/node/recollection.hpp"
+#include "muster/grid/node/recovered_state.hpp"
 
 namespace muster::sim::grid {
 namespace {
@@ -36,12 +36,12 @@ agent_process::agent_process(const surroundings& around, grid::host& programs,
   agent_.emplace(
       muster::agents::agent::options{.host = {.name = name, .address = name, .role = role}, .seed = run.random()},
       muster::agents::stored_services{}, run.wall_clock_ms(), strand_.now());
-  if (found.grid && files.knowledge) {
-    agent_->restore(*files.knowledge, run.wall_clock_ms(), strand_.now());
+  if (found.grid && files.agent_snapshot) {
+    agent_->restore(*files.agent_snapshot, run.wall_clock_ms(), strand_.now());
     const auto is_other = [&](const auto& stamp) {
-      return stamp.name != name && stamp.hearing == muster::agents::hearing::heard;
+      return stamp.name != name && stamp.contact_state == muster::agents::contact_state::heard;
     };
-    knew_others_at_start_ = std::ranges::count_if(files.knowledge->content.stamps, is_other) >= 2;
+    knew_others_at_start_ = std::ranges::count_if(files.agent_snapshot->content.stamps, is_other) >= 2;
   }
   machine_state_.is_drained = files.is_drained;
 
@@ -86,8 +86,8 @@ void agent_process::handle_grid_changed(const uuid& former, const uuid& database
 
 void agent_process::keep_using_disk() {
   strand_.after(seconds{3}, [this] {
-    if (around_.disk.state == disk_state::sound && knowledge_->facts) {
-      around_.disk.node.knowledge = knowledge_->to_store(around_.run.wall_clock_ms(), strand_.now());
+    if (around_.disk.state == disk_state::sound && snapshot_->facts) {
+      around_.disk.node.agent_snapshot = snapshot_->to_store(around_.run.wall_clock_ms(), strand_.now());
     }
     if (around_.run.defect != sabotage::ignores_disks) {
       input(&node::handle_condition, probe_.look(around_.disk, around_.run.now()));
@@ -136,7 +136,7 @@ void agent_process::perform(const muster::agents::agent::ready& effects) {
   for (const auto& [links, content] : effects.messages) {
     for (const auto link : links) send(link, node_protocol::agent_data{content});
   }
-  if (effects.knowledge) knowledge_ = effects.knowledge;
+  if (effects.agent_snapshot) snapshot_ = effects.agent_snapshot;
   for (const auto link : effects.links_to_close) input(&node::handle_closed, link, std::string{"it is of no use"});
   for (const auto& entry : effects.events) around_.log.write(entry);
 }

@@ -29,7 +29,7 @@ class agent_process {
   void handle_grid_changed(const uuid& former, const uuid& database);
 
   /// What the agent answers from.
-  [[nodiscard]] const muster::agents::knowledge& knowledge() const noexcept { return *knowledge_; }
+  [[nodiscard]] const muster::agents::agent_snapshot& agent_snapshot() const noexcept { return *snapshot_; }
   /// Its disk had the names of two other machines that were alive.
   [[nodiscard]] bool knew_others_at_start() const noexcept { return knew_others_at_start_; }
 
@@ -47,7 +47,7 @@ class agent_process {
   void send(node_protocol::link_id link, node_protocol::to_replica message);
   void connect(const grid_node::new_link& wanted);
   void search(const std::set<std::string>& connected_replicas);
-  /// Saves the agent's knowledge, and probes the disk.
+  /// Saves the agent's snapshot, and probes the disk.
   void keep_using_disk();
 
   const surroundings around_;
@@ -56,7 +56,8 @@ class agent_process {
   std::optional<grid_node::node> node_;
   std::optional<muster::agents::agent> agent_;
   muster::agents::machine_state machine_state_;
-  std::shared_ptr<const muster::agents::knowledge> knowledge_{std::make_shared<const muster::agents::knowledge>()};
+  std::shared_ptr<const muster::agents::agent_snapshot> snapshot_{
+      std::make_shared<const muster::agents::agent_snapshot>()};
   std::map<std::string, std::deque<job>> jobs_;  ///< by server
   std::map<node_protocol::link_id, network::socket_pointer> sockets_;
   std::map<node_index, grid_node::found_by> locators_;

@@ -124,16 +124,16 @@ void checker::check_new_master(const machine& master) {
     // database".
     const bool can_ask = how == mandate::promotion && known.wanted <= ledger_.last_version_at_promotion &&
                          known.database == meta_of(stored).history.database;
-    if (const auto witness = can_ask ? find_witness(master, id) : ""; !witness.empty()) {
+    if (const auto confirmer = can_ask ? find_confirmer(master, id) : ""; !confirmer.empty()) {
       return run_.report_violation("{} is promoted without the change of {}, of which {} knows", master.name(), id,
-                                   witness);
+                                   confirmer);
     }
     // The nodes "keep the programs that it lacks", but "a removal that the new master lacks is lost".
     known.leave_to_node();
   }
 }
 
-std::string checker::find_witness(const machine& master, const std::string& id) const {
+std::string checker::find_confirmer(const machine& master, const std::string& id) const {
   const auto& known = ledger_.programs.at(id);
   for (const auto* one : grid_.agents()) {
     // "The promotion is rejected if a replica or a node that answers knows of such changes". A node that
@@ -182,17 +182,16 @@ void checker::check_machine(const machine& one) {
     return other != &one && other->has_daemon() && grid_.net.carries(index, other->index());
   };
   const bool hides_cut = one.agent() != nullptr && one.agent()->knew_others_at_start() &&
-                         one.agent()->knowledge().has_source && met_others_at_.at(index) < one.launched_at();
+                         one.agent()->agent_snapshot().has_source && met_others_at_.at(index) < one.launched_at();
   if (std::ranges::any_of(grid_.all, is_reached)) met_others_at_.at(index) = run_.now();
   if (measure("hidden cut", {}, index, hides_cut) > boot_time && !run_.is_plain) {
     run_.report_violation("{} has started cut off, and does not answer as stale", one.name());
   }
   // A copy on the spare machine has the name of another replica.
-  const bool trusts_own_replica = one.agent() != nullptr && one.agent()->knowledge().has_source &&
-                                  one.agent()->knowledge().source_name == one.name() &&
+  const bool trusts_own_replica = one.agent() != nullptr && one.agent()->agent_snapshot().has_source &&
+                                  one.agent()->agent_snapshot().source_name == one.name() &&
                                   !grid_.machines[spare].has_power();
-  if (measure("outdated source", {}, index, trusts_own_replica && one.state() && one.state()->is_outdated) >
-      boot_time) {
+  if (measure("outdated source", {}, index, trusts_own_replica && one.state() && one.state()->is_stale) > boot_time) {
     run_.report_violation("{} reads from its outdated replica, and does not answer as stale", one.name());
   }
   const bool works = one.agent() != nullptr && one.disk.state == disk_state::sound;
@@ -233,7 +232,7 @@ void checker::check_program(const std::string& id, ledger::entry& known) {
            version_in(server->disk.database.programs, id) == known.wanted;
   };
   const bool hides_staleness = is_owed && known.promise == promise::full && one.agent() != nullptr &&
-                               one.agent()->knowledge().has_source && std::ranges::none_of(grid_.all, has_program);
+                               one.agent()->agent_snapshot().has_source && std::ranges::none_of(grid_.all, has_program);
   if (measure("not stale", id, 0, hides_staleness) > boot_time) {
     run_.report_violation("{} does not answer as stale, although no replica that it reaches has {}", one.name(), id);
   }
@@ -253,7 +252,7 @@ void checker::check_denials(const std::string& id, const ledger::entry& known) {
              version_in(master->disk.database.programs, id) != 0 &&
              meta_of(server->disk.database).history.database == known.database;
     };
-    const bool denies = lacks && !state->is_outdated && std::ranges::any_of(grid_.servers(), is_its_successor);
+    const bool denies = lacks && !state->is_stale && std::ranges::any_of(grid_.servers(), is_its_successor);
     if (measure("denial", id, server->index(), denies) > problem_time) {
       run_.report_violation("the outdated replica {} denies {}", server->name(), id);
     }
@@ -328,8 +327,8 @@ std::string checker::find_illness(const machine& one, const machine& master) con
   if (one.replica() != nullptr && (one.state()->master_name != master.replica_name || !one.state()->is_writable())) {
     return fmt::format("{} does not follow {}, and shows no problem", one.name(), master.name());
   }
-  const auto& knowledge = one.agent()->knowledge();
-  if (!knowledge.has_source) return one.name() + " answers as stale";
+  const auto& agent_snapshot = one.agent()->agent_snapshot();
+  if (!agent_snapshot.has_source) return one.name() + " answers as stale";
   const auto& deployed = master.disk.database.programs;
   for (const auto& [id, known] : ledger_.programs) {
     if (known.promise == promise::full && version_in(deployed, id) != known.wanted) {
@@ -340,7 +339,7 @@ std::string checker::find_illness(const machine& one, const machine& master) con
     }
   }
   std::size_t passing = 0;
-  for (const auto* service : knowledge.picture.services.sorted()) {
+  for (const auto* service : agent_snapshot.snapshot.services.sorted()) {
     if (!service->is_built_in()) passing += static_cast<std::size_t>(service->count(catalog::health::passing));
   }
   if (passing != deployed.size()) {

@@ -15,7 +15,7 @@ namespace muster::sim::grid {
 /// 2. A machine that boots runs its programs, and nothing else. Without a replica that has them, it answers as stale.
 /// 3. What a command has achieved lasts, and no promotion gives up what a machine that answers knows of.
 /// 4. A replica shows a problem while a program is down or a disk fails, and is writable only if its master is.
-/// 5. A replica or agent that knows that it is outdated or cut off does not deny what it may lack.
+/// 5. A replica or agent that knows that it is stale or partitioned does not deny what it may lack.
 /// 6. No node goes back to an older version of a program, unless that was asked for. Clients find what it keeps.
 /// 7. In the end the grid is healthy. `remedies` checks that it needs no operator for that.
 ///
@@ -40,7 +40,7 @@ class checker final : public machine::observer {
   [[nodiscard]] duration measure(std::string_view condition, const std::string& subject, node_index where, bool holds);
   void check_new_master(const machine& master);
   /// The name of a machine that has long been in contact with `master`, and knows the program as it is wanted.
-  [[nodiscard]] std::string find_witness(const machine& master, const std::string& id) const;
+  [[nodiscard]] std::string find_confirmer(const machine& master, const std::string& id) const;
   void check_machine(const machine& one);
   void check_program(const std::string& id, ledger::entry& known);
   void check_answers(const machine& server);

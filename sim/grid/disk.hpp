@@ -22,7 +22,7 @@ enum class disk_state : std::uint8_t { sound, full, failing, hanging };
 /// How a database has come to its machine.
 enum class provenance : std::uint8_t {
   grid,      ///< from the grid's master, or by an operator's word
-  accident,  ///< restored or founded anew, without force
+  accident,  ///< restored or bootstrapped anew, without force
   snapshot,  ///< from a snapshot of a disk, which continues its term
 };
 
@@ -51,7 +51,7 @@ struct database {
 struct node_folder {
   std::optional<bytes> grid{};
   std::optional<bytes> plans{};
-  std::optional<muster::agents::stored_knowledge> knowledge{};
+  std::optional<muster::agents::stored_snapshot> agent_snapshot{};
   std::map<std::string, bytes> servers{};  ///< the installed ones, with their records for adoption
   bool is_drained{false};
   bytes revocations{};
@@ -77,7 +77,7 @@ class disk_probe {
   [[nodiscard]] node_protocol::daemon_condition look(const disk& watched, instant now) {
     if (watched.state == disk_state::sound) sound_at_ = now;
     node_protocol::daemon_condition out{.version = "0.7.0"};
-    const auto delay = seconds{5} + (watched.state == disk_state::hanging ? node_protocol::disk_patience : duration{});
+    const auto delay = seconds{5} + (watched.state == disk_state::hanging ? node_protocol::disk_timeout : duration{});
     if (now < sound_at_.value_or(now) + delay) {
       sound_at_ = sound_at_.value_or(now);
     } else {

@@ -88,7 +88,7 @@ struct site {
   replicas::simulated_arbiter arbiter{machine_names.size(), replicas::sabotage::none, run.clock, run.random, run.log};
   std::deque<machine> machines{};
   std::vector<machine*> all{};
-  bool joins_all_servers{false};  ///< otherwise `--join` names only the founder
+  bool joins_all_servers{false};  ///< otherwise `--join` names only the first server
 
   [[nodiscard]] std::span<machine* const> servers() const { return agents().first(server_count); }
   [[nodiscard]] std::span<machine* const> agents() const { return std::span{all}.first(agent_count); }

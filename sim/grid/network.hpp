@@ -44,7 +44,7 @@ class network {
   void listen(node_index machine, std::optional<listener> ports) { listeners_.at(machine) = std::move(ports); }
   void set_cut(node_index one, node_index other, bool is_cut);
   void heal() { links_.heal_all(); }
-  /// These two count a machine as cut off while it `is_revoked`. Only the daemons refuse its packets.
+  /// These two count a machine as partitioned while it `is_revoked`. Only the daemons refuse its packets.
   [[nodiscard]] bool is_cut(node_index from, node_index to) const;
   [[nodiscard]] bool reaches(node_index from, node_index to) const;
   /// Whether packets arrive, whatever the receiver then thinks of the sender's certificate.

@@ -10,7 +10,7 @@
 namespace muster::sim::grid {
 namespace {
 
-constexpr duration remedy_patience = seconds{20};
+constexpr duration remedy_timeout = seconds{20};
 constexpr duration unaided_healing_time = seconds{120};
 
 bool mentions(std::string_view text, std::string_view words) { return text.find(words) != std::string_view::npos; }
@@ -19,7 +19,7 @@ bool mentions(std::string_view text, std::string_view words) { return text.find(
 
 void remedies::start() {
   run_.clock.after(seconds{2}, [this] { start(); });
-  if (admin_.is_busy() || quiet_until_ == instant{}) quiet_until_ = run_.now() + remedy_patience;
+  if (admin_.is_busy() || quiet_until_ == instant{}) quiet_until_ = run_.now() + remedy_timeout;
   if (admin_.is_busy()) return;
   finish_own_work();
   look_for_decision();
@@ -34,7 +34,7 @@ void remedies::start() {
     for (const auto& [key, shown] : listed) {
       if (!follow(*shown, *server, master)) continue;
       run_.say("sim", "** has followed: {}", shown->message);
-      quiet_until_ = run_.now() + remedy_patience / 2;
+      quiet_until_ = run_.now() + remedy_timeout / 2;
       return;
     }
   }

@@ -36,7 +36,7 @@ std::vector<std::string> replica_links::configured_locators() const {
 
 network::replica_list replica_links::locate() const {
   const auto state = service_->current();
-  if (!state->is_serving && !awaits_founding_) return std::nullopt;
+  if (!state->is_serving && !awaits_bootstrap_) return std::nullopt;
   std::vector<node_index> out;
   for (const auto& replica : state->replicas->replicas) out.push_back(machine_at(replica.published.client));
   return out;

@@ -25,7 +25,7 @@ class replica_links final : public registry::transport, public registry::node_tr
   [[nodiscard]] std::vector<std::string> configured_locators() const;
   /// See `registry::trust_ports::enforce`.
   void enforce(const trust::revocations& list);
-  void set_awaits_founding(bool awaits) noexcept { awaits_founding_ = awaits; }
+  void set_awaits_bootstrap(bool awaits) noexcept { awaits_bootstrap_ = awaits; }
 
   void send(replication::outgoing message) override;
   void discover(replication::discover request) override;
@@ -56,7 +56,7 @@ class replica_links final : public registry::transport, public registry::node_tr
   const node_index machine_;
   const std::vector<node_index> locator_;
   registry::service* service_{nullptr};
-  bool awaits_founding_{false};
+  bool awaits_bootstrap_{false};
   trust::revocations revoked_;
   std::uint64_t last_id_{0};
   std::map<std::uint64_t, network::socket_pointer> sockets_;

@@ -7,7 +7,7 @@ namespace {
 
 /// Those of `muster agent --server`.
 config::registry_settings settings_of(const surroundings& around, const std::string& name, const start_options& start) {
-  const bool is_founder = around.machine == 0 && !around.run.has_same_lines;
+  const bool is_first_server = around.machine == 0 && !around.run.has_same_lines;
   config::property_map properties{
       {"IceGrid.Registry.ReplicaName", name},
       {"IceGrid.Registry.LMDB.Path", "registry"},
@@ -18,7 +18,7 @@ config::registry_settings settings_of(const surroundings& around, const std::str
       {"IceGrid.Registry.NodeSessionTimeout", "10"},
       {"Muster.Registry.Agents", "1"},
       {"Muster.Registry.FirstTokenFile", "admin-token"},
-      {"Muster.Registry.FirstRole", is_founder || start.force || start.takes_role ? "master" : "slave"}};
+      {"Muster.Registry.FirstRole", is_first_server || start.force || start.takes_role ? "master" : "slave"}};
   if (around.run.is_plain && !start.force) properties.erase("Muster.Registry.FirstRole");
   if (around.run.has_arbiter) {
     properties.insert({{"Muster.Registry.Arbiter", "etcd"}, {"Muster.Registry.Arbiter.Endpoints", "http://etcd:2379"}});

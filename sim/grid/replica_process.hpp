@@ -67,7 +67,7 @@ class replica_process final : private registry::listener,
   void call_arbiter(arbiter::request request, const answer& done);
 
   void on_serving() override { service_->roles().handle_listening(); }
-  void on_awaits_founding(bool awaits) override { links_.set_awaits_founding(awaits); }
+  void on_awaits_bootstrap(bool awaits) override { links_.set_awaits_bootstrap(awaits); }
   void on_exit_required(std::string reason) override;
   [[nodiscard]] result<void> commit(replication::commit&& step) override;
   [[nodiscard]] result<void> load(replication::load_visitor& visitor) override { return store_.load(visitor); }

@@ -90,7 +90,7 @@ void workload::begin_procedure() {
     ledger_.note_lost_database(grid_, *one);
   }
   if (run_.is_plain) {
-    // The operator takes a master that is only cut off for dead.
+    // The operator takes a master that is only partitioned for dead.
     if (server.state() && server.state()->master_name.empty()) admin_.promote_by_restart(server);
     return;
   }

@@ -106,9 +106,9 @@ void checker::check_at_end() {
 }
 
 void checker::check_metrics_at_end(const programs::process& host) {
-  for (const auto* const figures : host.system->kernel()->instruments().figures.all()) {
-    if (figures->queued_count() != 0) {
-      run_.report_violation("{} counts queued requests for {}", host.name, figures->name);
+  for (const auto* const metrics : host.system->kernel()->instruments().metrics.all()) {
+    if (metrics->queued_count() != 0) {
+      run_.report_violation("{} counts queued requests for {}", host.name, metrics->name);
     }
   }
 }

@@ -27,7 +27,7 @@ enum class sabotage : std::uint8_t {
   withholds_listings,      ///< a subscriber is not notified of a change
   reverses_news,           ///< the receptionist gets two updates in the wrong order
   swallows_gossip,         ///< the network drops all gossip frames to one machine
-  stays_cut,               ///< one machine stays cut off from all others when the faults end
+  stays_cut,               ///< one machine stays partitioned from all others when the faults end
   reuses_incarnations,     ///< a restarted process reuses its previous incarnation
   repeats_messages,        ///< an actor message is delivered twice
   loses_ends,              ///< now and then the end of a watched actor is not reported

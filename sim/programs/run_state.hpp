@@ -20,7 +20,7 @@ struct process {
   enum class lifecycle : std::uint8_t {
     running,
     stopping,  ///< it shuts down gracefully, or has done so
-    killed,    ///< it is cut off from the network; its actors still shut down, but checkers must ignore them
+    killed,    ///< it is partitioned from the network; its actors still shut down, but checkers must ignore them
   };
 
   char place{'A'};   ///< which of the nodes it is, from 'A' on

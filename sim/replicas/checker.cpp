@@ -222,8 +222,8 @@ bool checker::has_same_prefix(const history& holder, const history& reference, s
 void checker::on_effects(node_index index, const replication::ready& effects) {
   if (effects.saves_database) views_[index].copy_ordered = true;
   if (effects.replicas) views_[index].replicas = *effects.replicas;
-  // A master may acknowledge a change, drop a slave, and only then answer: in the same effects, or after a roll call
-  // for an earlier caller. `check_success` would then count fewer active slaves than the change has had.
+  // A master may acknowledge a change, drop a slave, and only then answer: in the same effects, or after a leadership
+  // check for an earlier caller. `check_success` would then count fewer active slaves than the change has had.
   const bool drops_slave =
       std::ranges::any_of(effects.events,
                           [](const auto& event) { return event.kind == replication::event_kind::slave_dropped; }) ||

@@ -389,9 +389,10 @@ void node::run_turn() {
 
 void node::log_status() {
   const auto& own = *process_->replica;
-  auto status = fmt::format("{} {}{}{}{}{} {}", to_string(own.own_role()), to_string(own.current_phase()),
-                            own.accepts_changes() ? " writable" : "", own.is_outdated() ? " outdated" : "",
-                            own.is_cut_off() ? " partitioned" : "", own.awaits_founding() ? " new" : "", own.trouble());
+  auto status =
+      fmt::format("{} {}{}{}{}{} {}", to_string(own.own_role()), to_string(own.current_phase()),
+                  own.accepts_changes() ? " writable" : "", own.is_stale() ? " outdated" : "",
+                  own.is_partitioned() ? " partitioned" : "", own.awaits_bootstrap() ? " new" : "", own.trouble());
   if (process_->is_stopping || status == process_->logged_status) return;
   world_.log.line(world_.clock.now(), name_, "is {}", status);
   process_->logged_status = std::move(status);

@@ -74,7 +74,7 @@ void recovery::let_pending_work_end() {
 
 bool recovery::can_recover_alone() {
   const auto record = cluster_.arbiter().record();
-  if (record && record->is_founding) return true;
+  if (record && record->is_bootstrapping) return true;
   bool has_data = false;
   for (node_index i = 0; i < cluster_.size(); ++i) {
     const auto& history = cluster_.checks().durable_history(i);

@@ -75,7 +75,7 @@ class simulation {
     auto& self = programs_.at(id);
     clock_.after(milliseconds{self.ttl} / 3, [this, id] { act(id); });
     if (has_faults() && random_.chance(1, self.is_alive ? 30 : 12)) self.is_alive = !self.is_alive;
-    if (!self.is_alive || !is_master_running() || clock_.now() < cut_off_until_) return;
+    if (!self.is_alive || !is_master_running() || clock_.now() < partition_until_) return;
     catalog::service_edit edit = catalog::report_check{id};
     if (stored_.services().find_instance(id) == nullptr) {
       catalog::registration record{{.name = id.substr(0, 1), .address = "host", .id = id}};
@@ -152,7 +152,7 @@ class simulation {
     const milliseconds length{random_.below(random_.chance(1, 2) ? 1000 : 40'000)};
     clock_.after(length + seconds{1 + random_.below(60)}, [this] { inject_fault(); });
     switch (random_.below(3)) {
-      case 0: cut_off_until_ = clock_.now() + length; return;
+      case 0: partition_until_ = clock_.now() + length; return;
       case 1: return clock_.at(stalled_until_ = clock_.now() + length, [this] { turn(); });
       default:
         for (bool survives = true; !pending_.empty();) settle(survives = survives && random_.chance(1, 2));
@@ -187,7 +187,7 @@ class simulation {
                                          core::monitor{config::service_settings{}}};
   core::monitor* master_{nullptr};
   instant stalled_until_{};
-  instant cut_off_until_{};  ///< no program reaches the master
+  instant partition_until_{};  ///< no program reaches the master
   instant wake_at_{};
   std::deque<core::proposal> pending_;
   catalog::state stored_;

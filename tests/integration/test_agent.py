@@ -204,33 +204,33 @@ class DevTest(AgentTest):
 
 
 class RolesTest(AgentTest):
-    def test_the_founder_keeps_its_first_token_to_itself(self):
-        founder = self.grid.add_server("any-name").start()
-        slave = self.grid.add_server("b", founder).start()
-        token = founder.token
-        self.assertEqual(stat.S_IMODE((founder.data / "admin-token").stat().st_mode), 0o600)
-        self.assertEqual({path.name for path in founder.data.iterdir()},
+    def test_the_first_server_keeps_its_first_token_to_itself(self):
+        first_server = self.grid.add_server("any-name").start()
+        slave = self.grid.add_server("b", first_server).start()
+        token = first_server.token
+        self.assertEqual(stat.S_IMODE((first_server.data / "admin-token").stat().st_mode), 0o600)
+        self.assertEqual({path.name for path in first_server.data.iterdir()},
                          {"node", "output", "registry", "admin-token", "root-token"})
         self.assertFalse((slave.data / "admin-token").exists())
-        self.assertIn("admin", founder.muster("token", "list"))
+        self.assertIn("admin", first_server.muster("token", "list"))
         self.assertIn("MUSTER_TOKEN", slave.muster("token", "list", status=1))
         self.assertIn("admin", slave.muster("token", "list", token=token))
-        founder.stop()
-        self.assertEqual(founder.start().token, token)
+        first_server.stop()
+        self.assertEqual(first_server.start().token, token)
         self.assertNotIn(token, self.grid.last_logs())
 
     def test_the_stored_role_wins_over_the_options_after_a_promotion(self):
-        founder = self.grid.add_server("a").start()
-        second = self.grid.add_server("b", founder).start()
-        founder.muster("replicas", "promote", "b")
+        first_server = self.grid.add_server("a").start()
+        second = self.grid.add_server("b", first_server).start()
+        first_server.muster("replicas", "promote", "b")
         swapped = {"a": ("slave", "active"), "b": ("master", "active")}
         wait_equal(lambda: roles(second), swapped)
-        for server in (founder, second):
+        for server in (first_server, second):
             server.stop()
             server.start()
             wait_equal(lambda: roles(second), swapped)
-        founder.muster("token", "create", "later")
-        self.assertIn("later", second.muster("token", "list", token=founder.token))
+        first_server.muster("token", "create", "later")
+        self.assertIn("later", second.muster("token", "list", token=first_server.token))
 
     def test_with_etcd_three_servers_have_the_same_line_and_one_takes_over(self):
         etcd = self.enterContext(Etcd())
@@ -341,8 +341,8 @@ class CommandsTest(GridTest):
         self.assertEqual(status, 200)
         self.assertIn("<html", page)
         stream = events(self.enterContext(self.agent.api().open("GET", "/stream")))
-        name, picture = next(stream)
-        self.assertEqual((name, set(picture["nodes"])), ("picture", {"a", "n"}))
+        name, snapshot = next(stream)
+        self.assertEqual((name, set(snapshot["nodes"])), ("picture", {"a", "n"}))
         self.server.consul.register("w")
         self.assertTrue(any("web" in data.get("services", {}) for _, data in stream))
         self.server.kill()

@@ -56,7 +56,7 @@ class CutsTest(MachinesTest):
         for agent in (reader, latecomer):
             wait_equal(lambda agent=agent: self.health(agent), {})
 
-    def test_a_server_that_is_cut_off_does_not_say_that_services_are_empty(self):
+    def test_a_server_that_is_partitioned_does_not_say_that_services_are_empty(self):
         server = self.start("a", "--server")
         others = [self.start(name, "--join", server.machine.host) for name in "de"]
         for agent in others:
@@ -79,7 +79,7 @@ class CutsTest(MachinesTest):
         wait_equal(lambda: self.health(server), {"e/w": "passing"})
         self.assertFalse(self.is_stale(server))
 
-    def test_a_server_that_starts_cut_off_does_not_deny_services_and_lists_its_own(self):
+    def test_a_server_that_starts_partitioned_does_not_deny_services_and_lists_its_own(self):
         server = self.start("a", "--server")
         for name in "de":
             self.start(name, "--join", server.machine.host).client.register("w")

@@ -242,7 +242,7 @@ class StoredKnowledgeTest(test_agent.AgentTest):
         self.agent.start().wait_health({"a/w": "passing"})
         self.assertIn("wrong checksum", self.agent.log())
 
-    def test_the_knowledge_of_another_grid_is_ignored(self):
+    def test_the_snapshot_of_another_grid_is_ignored(self):
         self.agent.stop()
         self.server.kill()
         grid = (self.agent.data / "node/muster/grid").read_bytes()

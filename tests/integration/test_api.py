@@ -110,11 +110,11 @@ class ApiTest(OperatorTest):
         self.assertEqual([item["server"] for item in self.api.get("/adapters?after=a.Hello&limit=2")], ["b", "c"])
         self.api.get("/adapters?limit=0", status=400)
 
-    def test_the_stream_gives_a_picture_and_then_only_the_differences(self):
+    def test_the_stream_gives_a_snapshot_and_then_only_the_differences(self):
         self.deploy(server("a"), server("b"))
         stream = events(self.enterContext(self.api.open("GET", "/stream")))
-        name, picture = next(stream)
-        self.assertEqual((name, set(picture["servers"]), len(picture["replicas"])), ("picture", {"a", "b"}, 2))
+        name, snapshot = next(stream)
+        self.assertEqual((name, set(snapshot["servers"]), len(snapshot["replicas"])), ("picture", {"a", "b"}, 2))
 
         def next_of(collection):
             return next(data[collection] for name, data in stream if name == "change" and collection in data)

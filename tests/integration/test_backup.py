@@ -11,13 +11,13 @@ import Ice
 from support import objects
 from support.commands import muster, run
 from support.environment import preloading
-from support.founded_grid import FoundedGridTest
+from support.bootstrapped_grid import BootstrappedGridTest
 from support.grid import MUSTER, PATIENCE_S, Grid, wait_until
 from support.nodes import is_alive
 from support.stored import RELEASES, load_dump
 
 
-class AgentsTest(FoundedGridTest):
+class AgentsTest(BootstrappedGridTest):
     def setUp(self):
         super().setUp()
         self.saved = self.folder / "saved"
@@ -29,15 +29,15 @@ class AgentsTest(FoundedGridTest):
         return [one["name"] for one in self.slave.api().get("/applications")]
 
     def run_shop(self, version, copies=2):
-        self.founder.muster("run", "shop", "--copies", copies, "--env", f"VERSION={version}", "--dir", "/", "--",
-                            "/usr/bin/tail", "-f", f"--pid={os.getpid()}", "/dev/null")
+        self.first_server.muster("run", "shop", "--copies", copies, "--env", f"VERSION={version}", "--dir", "/", "--",
+                                 "/usr/bin/tail", "-f", f"--pid={os.getpid()}", "/dev/null")
 
     def test_a_restore_keeps_unchanged_programs_and_revives_no_token(self):
         self.deploy("gone")
-        leaked = self.founder.muster("token", "create", "leaked", "--right", "admin").strip()
+        leaked = self.first_server.muster("token", "create", "leaked", "--right", "admin").strip()
         self.backup("save")
-        self.founder.muster("token", "remove", "leaked")
-        self.founder.muster("app", "remove", "gone")
+        self.first_server.muster("token", "remove", "leaked")
+        self.first_server.muster("app", "remove", "gone")
         self.deploy("trial")
         self.assertIn("add application gone; deploys gone-1 on n\nremove application trial\n",
                       self.backup("restore", "--dry-run"))
@@ -49,7 +49,7 @@ class AgentsTest(FoundedGridTest):
         self.assertEqual(self.backup("restore"), "nothing differs\n")
         self.assertEqual(self.applications(), ["gone", "web"])
         self.assertTrue(is_alive(self.pid))
-        self.founder.muster("token", "list", token=leaked, status=1)
+        self.first_server.muster("token", "list", token=leaked, status=1)
         self.assertIn("admin, leaked", muster("db", "restore", self.saved, self.folder / "restored"))
 
     def test_a_restore_that_loses_its_master_says_so_and_can_be_repeated(self):
@@ -62,7 +62,7 @@ class AgentsTest(FoundedGridTest):
                                    stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         self.addCleanup(restore.kill)
         wait_until(lambda: self.slave.api().get("/status")["rollouts"], "the restore rolls")
-        self.founder.kill()
+        self.first_server.kill()
         self.assertIn("the restore is incomplete", restore.communicate(timeout=PATIENCE_S)[0])
         self.assertEqual(restore.returncode, 1)
         self.slave.muster("replicas", "promote", "b", "--force")
@@ -72,9 +72,9 @@ class AgentsTest(FoundedGridTest):
 
     def test_a_repeated_restore_does_not_succeed_while_its_program_cannot_start(self):
         (program := self.folder / "tail").symlink_to("/usr/bin/tail")
-        self.founder.muster("run", "shop", "--dir", "/", "--", program, "-f", f"--pid={os.getpid()}", "/dev/null")
+        self.first_server.muster("run", "shop", "--dir", "/", "--", program, "-f", f"--pid={os.getpid()}", "/dev/null")
         self.backup("save")
-        self.founder.muster("app", "remove", "shop")
+        self.first_server.muster("app", "remove", "shop")
         program.unlink()
         self.assertIn("the restore is incomplete", self.backup("restore", status=1))
         self.assertRegex(self.backup("restore", status=1), "'shop-1'.*\n.*servers listed above are failing")
@@ -84,10 +84,10 @@ class AgentsTest(FoundedGridTest):
         wait_until(lambda: self.backup("restore") == "nothing differs\n", "the program runs again")
 
     def test_a_restore_does_not_move_a_healthy_program_to_a_dead_machine(self):
-        other = self.add("m", "--run-programs", self.founder).start()
+        other = self.add("m", "--run-programs", self.first_server).start()
         self.deploy("shop", other)
         self.backup("save")
-        self.founder.muster("app", "remove", "shop")
+        self.first_server.muster("app", "remove", "shop")
         pid = self.deploy("shop")
         other.stop()
         self.assertIn("cannot run on 'm'", self.backup("restore", "--force", status=1))
@@ -95,14 +95,14 @@ class AgentsTest(FoundedGridTest):
 
     def test_external_nodes_are_restored_and_registered_instances_stay(self):
         def register(node, instance, port):
-            self.founder.consul.call("PUT", "catalog/register", {
+            self.first_server.consul.call("PUT", "catalog/register", {
                 "Node": node, "Address": "10.0.0.9", "Service": {"ID": instance, "Service": "db", "Port": port},
                 "Check": {"CheckID": instance, "Name": "up", "Status": "passing", "ServiceID": instance}})
 
         for node in ("changed", "gone"):
             register(node, "db-1", 1)
         self.backup("save")
-        self.founder.consul.call("PUT", "catalog/deregister", {"Node": "gone"})
+        self.first_server.consul.call("PUT", "catalog/deregister", {"Node": "gone"})
         for node, instance in (("changed", "db-1"), ("changed", "db-2"), ("new", "db-1")):
             register(node, instance, 2)
         self.agent.muster("services", "register", "db", "--port", 3)
@@ -111,7 +111,7 @@ class AgentsTest(FoundedGridTest):
         self.slave.wait_health({"changed/db-1": "passing", "gone/db-1": "passing", "n/db": "passing"}, "db")
 
     def test_without_a_master_no_backup_is_silently_stale(self):
-        self.founder.kill()
+        self.first_server.kill()
         wait_until(lambda: "no_master" in self.agent.muster("status"), "the slave has noticed the loss")
         self.assertIn("--stale", self.backup("save", status=1))
         self.assertFalse(self.saved.exists())
@@ -124,21 +124,21 @@ class AgentsTest(FoundedGridTest):
         variables = {**preloading("libmuster_power_cut.so"), "ASAN_OPTIONS": "verify_asan_link_order=0",
                      "POWER_CUT_DIR": disk, "POWER_CUT_SHADOW": self.folder / "shadow", "POWER_CUT_COUNT": flushes}
         result = run("env", *(f"{name}={value}" for name, value in variables.items()),
-                     MUSTER, "db", "backup", Path(self.founder.data, "registry"), f"{disk}/new/")
+                     MUSTER, "db", "backup", Path(self.first_server.data, "registry"), f"{disk}/new/")
         self.assertEqual(result.returncode, 0, result.stderr)
         self.assertEqual(int(flushes.read_text()), 1)
 
     def test_a_grid_that_has_lost_all_replicas_returns_with_its_revocations(self):
-        self.founder.muster("nodes", "revoke", "stolen")
+        self.first_server.muster("nodes", "revoke", "stolen")
         self.backup("save")
         self.agent.suspend()
-        for server in (self.slave, self.founder):
+        for server in (self.slave, self.first_server):
             server.kill()
             shutil.rmtree(server.data)
-        os.mkdir(self.founder.data)
-        muster("db", "restore", self.saved, Path(self.founder.data, "registry"))
-        self.founder.start()
-        self.assertEqual([one["name"] for one in self.founder.api().get("/revocations")], ["stolen"])
+        os.mkdir(self.first_server.data)
+        muster("db", "restore", self.saved, Path(self.first_server.data, "registry"))
+        self.first_server.start()
+        self.assertEqual([one["name"] for one in self.first_server.api().get("/revocations")], ["stolen"])
         self.agent.resume()
         self.slave.start().wait_health({"n/web-1": "passing"})
         self.assertTrue(is_alive(self.pid))

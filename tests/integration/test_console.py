@@ -319,7 +319,7 @@ class ConsoleTest(ServiceTest):
         self.in_background("app", "sync", str(file), "--rolling", "-u", "joe")
         self.page.wait_text("1 of 1 server switched · begun by joe")
 
-    def test_a_lost_replica_leaves_an_old_picture_and_a_way_on(self):
+    def test_a_lost_replica_leaves_an_old_snapshot_and_a_way_on(self):
         slave = self.start_replicas("slave1")
         self.agent.register("a")
         self.open("services")

@@ -5,27 +5,27 @@ import unittest
 
 from support.commands import muster
 from support.damage import spoil
-from support.founded_grid import FoundedGridTest
+from support.bootstrapped_grid import BootstrappedGridTest
 from support.nodes import is_alive
 
 
-class DamagedServerTest(FoundedGridTest):
+class DamagedServerTest(BootstrappedGridTest):
     def damage(self, machine):
         machine.kill()
         spoil(machine.data / "registry", "/usr/bin/tail")
 
     def test_a_flipped_bit_in_the_master_stops_no_program_also_if_it_starts_first_after_a_power_cut(self):
-        self.damage(self.founder)
+        self.damage(self.first_server)
         self.slave.kill()
-        database = self.founder.data / "registry"
+        database = self.first_server.data / "registry"
         self.assertIn("wrong checksum", muster("db", "check", database, status=1))
-        self.founder.start(wait=False).wait_log("event=database_awaited")
+        self.first_server.start(wait=False).wait_log("event=database_awaited")
         self.assertIn("has not recovered the data", muster("db", "backup", database, self.folder / "backup", status=1))
-        self.founder.kill()
-        self.founder.start(wait=False).wait_log("event=database_awaited")
+        self.first_server.kill()
+        self.first_server.start(wait=False).wait_log("event=database_awaited")
         self.slave.start(wait=False)
         self.wait_roles(self.slave, a="master", b="slave")
-        self.wait_problems(self.founder)
+        self.wait_problems(self.first_server)
         self.assertTrue(is_alive(self.pid))
         self.assertTrue((database / "damaged-1.mdb").exists())
         muster("db", "check", database)
@@ -35,20 +35,20 @@ class DamagedServerTest(FoundedGridTest):
         self.slave.kill()
         os.truncate(self.slave.data / "registry" / "data.mdb", 10_000)
         self.slave.start().wait_log("event=snapshot_installed")
-        self.wait_problems(self.founder)
+        self.wait_problems(self.first_server)
 
     def test_a_master_that_had_more_than_its_slave_stays_down_and_its_agent_goes_on(self):
         self.slave.stop()
-        self.founder.muster("token", "create", "only-on-the-master")
-        self.damage(self.founder)
+        self.first_server.muster("token", "create", "only-on-the-master")
+        self.damage(self.first_server)
         self.slave.start()
-        self.founder.start().wait_log("muster replicas promote")
-        self.founder.consul.register("own-1", Name="db")
+        self.first_server.start().wait_log("muster replicas promote")
+        self.first_server.consul.register("own-1", Name="db")
         self.agent.wait_health({"a/own-1": "passing"}, "db")
-        self.founder.wait_health({"n/web-1": "passing"})
-        self.wait_problems(self.founder, "no_master")
+        self.first_server.wait_health({"n/web-1": "passing"})
+        self.wait_problems(self.first_server, "no_master")
         # The node may have heard of the last change before the master was killed.
-        self.founder.muster("replicas", "promote", "b", "--force", token=self.token)
+        self.first_server.muster("replicas", "promote", "b", "--force", token=self.token)
         self.wait_roles(self.slave, a="slave", b="master")
         self.assertTrue(is_alive(self.pid))
 
@@ -58,7 +58,7 @@ class DamagedServerTest(FoundedGridTest):
         self.agent.stop()
         spoil(self.agent.data / "node/muster/services", "spoilt")
         self.agent.start().wait_log("event=services_damaged")
-        self.founder.wait_health({"n/sound-1": "passing"}, "db")
+        self.first_server.wait_health({"n/sound-1": "passing"}, "db")
 
     def test_an_agent_with_a_truncated_store_does_not_end_with_sigbus(self):
         self.agent.consul.register("lost-1", Name="db")

@@ -90,7 +90,7 @@ class AgentTest(test_agent.AgentTest):
         self.agent.start().wait_log("event=server_adopted")
         self.assertTrue(is_alive(program))
 
-    def test_a_failed_read_does_not_delete_the_knowledge(self):
+    def test_a_failed_read_does_not_delete_the_snapshot(self):
         self.server.consul.register("w")
         self.agent.wait_health({"a/w": "passing"})
         self.agent.stop()

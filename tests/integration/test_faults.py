@@ -171,7 +171,7 @@ class SilentPeersTest(unittest.TestCase):
 class KilledMasterTest(unittest.TestCase):
     ROUNDS = 4
 
-    def test_every_acknowledged_object_is_there_after_each_kill_9(self):
+    def test_every_acsnapshotd_object_is_there_after_each_kill_9(self):
         with Grid() as grid:
             master, slave = grid.add("Master").start(), grid.add("slave1").start()
             acknowledged, attempted = set(), set()
@@ -369,7 +369,7 @@ class BackupTest(unittest.TestCase):
     def db(self, *arguments):
         return subprocess.run([MUSTER, "db", *arguments], capture_output=True, text=True, timeout=60, check=True).stdout
 
-    def test_a_backup_of_a_running_master_has_every_change_acknowledged_before_it(self):
+    def test_a_backup_of_a_running_master_has_every_change_acsnapshotd_before_it(self):
         with Grid() as grid:
             master = grid.add("Master").start()
             copy = os.path.join(grid.directory, "copy")

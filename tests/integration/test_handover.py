@@ -26,7 +26,7 @@ class HandoverTest(ServiceTest):
         wait_equal(lambda: master.health()["phase"], "serving")
         objects.wait_active_slaves(master, slaves)
 
-    def test_no_acknowledged_change_is_lost_as_the_role_goes_round_under_load(self):
+    def test_no_acsnapshotd_change_is_lost_as_the_role_goes_round_under_load(self):
         acknowledged = set()
         for old, new in ((self.master, self.a), (self.a, self.b), (self.b, self.master)):
             with objects.ObjectAdder(old, old.name) as adder:

@@ -11,7 +11,7 @@ from support.agents import AgentGrid
 from support.bad_disk import hang_disk, with_bad_disk
 from support.commands import muster, run
 from support.forgetful_firewall import ForgetfulFirewall
-from support.founded_grid import APPLICATION
+from support.bootstrapped_grid import APPLICATION
 from support.grid import MUSTER, wait_until
 from support.ice_client import IceGrid
 from support.node_test import NodeTest

@@ -13,7 +13,7 @@ class JoiningTest(unittest.TestCase):
     def setUp(self):
         self.grid = self.enterContext(AgentGrid())
         self.tls = self.grid.certificate("a", "--server")
-        self.founder = self.grid.add_server("a", "--tls", self.tls).start()
+        self.first_server = self.grid.add_server("a", "--tls", self.tls).start()
 
     def assert_refused(self, agent, reason):
         def greeting():
@@ -26,23 +26,23 @@ class JoiningTest(unittest.TestCase):
     def test_an_agent_with_the_certificate_of_another_authority_does_not_say_that_it_runs(self):
         for name, role in (("b", []), ("c", ["--server"])):
             folder = self.grid.certificate(name, *role, authority="other")
-            self.assert_refused(self.grid.add_agent(name, *role, self.founder, "--tls", folder),
+            self.assert_refused(self.grid.add_agent(name, *role, self.first_server, "--tls", folder),
                                 "certificate is from another authority")
 
     def test_an_agent_that_trusts_the_grid_learns_that_its_own_certificate_is_refused(self):
         folder = self.grid.certificate("b", authority="other")
         shutil.copy(self.tls / "ca.pem", folder)
-        self.assert_refused(self.grid.add_agent("b", self.founder, "--tls", folder), "another authority")
+        self.assert_refused(self.grid.add_agent("b", self.first_server, "--tls", folder), "another authority")
 
     def test_an_agent_without_tls_does_not_say_that_it_runs(self):
-        self.assert_refused(self.grid.add_agent("b", self.founder), "has not joined its grid")
+        self.assert_refused(self.grid.add_agent("b", self.first_server), "has not joined its grid")
 
     def test_a_server_agent_that_the_master_refuses_does_not_say_that_it_runs(self):
-        other_founder = self.grid.add_server("b", "--tls", self.grid.certificate("b", "--server")).start()
-        other_founder.stop()
-        os.remove(other_founder.log_file)
-        other_founder.servers = [self.founder]
-        self.assert_refused(other_founder, "muster replicas rejoin b")
+        other_first_server = self.grid.add_server("b", "--tls", self.grid.certificate("b", "--server")).start()
+        other_first_server.stop()
+        os.remove(other_first_server.log_file)
+        other_first_server.servers = [self.first_server]
+        self.assert_refused(other_first_server, "muster replicas rejoin b")
 
     def test_a_failed_handshake_is_not_logged_at_each_attempt(self):
         without_tls = self.grid.add_server("c").start()
@@ -56,8 +56,8 @@ class JoiningTest(unittest.TestCase):
             return run("env", "MUSTER_IS_ON_TRIAL=1", "MUSTER_PARENT_PORTS=", *agent.command(),
                        f"--Muster.Agent.Http.Endpoint=127.0.0.1:{port}",
                        f"--Muster.Agent.Dns.Endpoint=127.0.0.1:{agent.dns_port}").stdout
-        agent = self.grid.add_agent("b", self.founder)
-        self.assertIn("already in use", trial(self.founder.http_port))
+        agent = self.grid.add_agent("b", self.first_server)
+        self.assertIn("already in use", trial(self.first_server.http_port))
         with socket.create_server(("127.0.0.1", agent.http_port)):
             self.assertNotIn("already in use", trial(agent.http_port))
 

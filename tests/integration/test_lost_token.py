@@ -8,7 +8,7 @@ from pathlib import Path
 from support.agents import AgentGrid, AgentProcess
 from support.arbiters import Etcd
 from support.commands import muster
-from support.founded_grid import APPLICATION
+from support.bootstrapped_grid import APPLICATION
 from support.grid import wait_until
 from support.nodes import is_alive
 
@@ -36,7 +36,7 @@ class LostTokenTest(unittest.TestCase):
             master.muster("app", "add", self.folder / "app.xml", "--wait")
             self.pids[machine.name] = int(master.api().get(f"/servers/{name}-1")["pid"])
 
-    def found_grid(self) -> tuple[AgentProcess, AgentProcess]:
+    def bootstrap_grid(self) -> tuple[AgentProcess, AgentProcess]:
         """Returns the master and its slave. The slave and a plain agent each run a program."""
         master = self.add("a", "--server").start()
         slave = self.add("b", "--server", master).start()
@@ -70,7 +70,7 @@ class LostTokenTest(unittest.TestCase):
             self.assertEqual((server.api().get(f"/servers/on-{node}-1")["pid"], is_alive(pid)), (pid, True))
 
     def test_a_token_that_was_kept_elsewhere_promotes_a_slave(self) -> None:
-        master, slave = self.found_grid()
+        master, slave = self.bootstrap_grid()
         kept = master.muster("token", "create", "deployer", "--right", "admin").split()[0]
         self.lose(master)
         self.assertEqual(slave.request("POST", "/api/v1/replicas/b/promote")[0], 401)
@@ -79,7 +79,7 @@ class LostTokenTest(unittest.TestCase):
         self.assert_no_program_has_stopped(slave)
 
     def test_root_on_a_server_promotes_it_and_makes_a_token(self) -> None:
-        master, slave = self.found_grid()
+        master, slave = self.bootstrap_grid()
         self.lose(master)
         wait_until(lambda: "no_master" in slave.muster("status"), "the slave has noticed the loss")
         slave.muster("replicas", "promote", "b")
@@ -90,7 +90,7 @@ class LostTokenTest(unittest.TestCase):
         self.assert_no_program_has_stopped(slave)
 
     def test_the_secret_of_root_counts_only_at_its_own_server_and_not_after_a_revocation(self) -> None:
-        master, slave = self.found_grid()
+        master, slave = self.bootstrap_grid()
         slave.muster("token", "create", "through-a-slave")
         wait_until(lambda: "root@b" in master.muster("events"), "the master's event log shows the use")
         file = Path(slave.data, "root-token")
@@ -151,7 +151,7 @@ class LostTokenTest(unittest.TestCase):
                       master.muster("db", "import", self.folder / "grid.json", self.folder / "imported"))
 
     def test_an_agent_with_a_configuration_file_takes_the_rescue_token_in_a_reload(self) -> None:
-        master, slave = self.found_grid()
+        master, slave = self.bootstrap_grid()
         self.lose(master)
         rescue = self.make_rescue_token()
         slave.properties[PROPERTY] = self.tokens
@@ -159,7 +159,7 @@ class LostTokenTest(unittest.TestCase):
         self.replace_the_lost_token(slave, rescue)
 
     def test_an_agent_that_is_killed_takes_it_from_its_options_and_adopts_its_programs(self) -> None:
-        master, slave = self.found_grid()
+        master, slave = self.bootstrap_grid()
         self.lose(master)
         rescue = self.make_rescue_token()
         self.kill_and_start_with_the_file(slave)

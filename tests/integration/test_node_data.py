@@ -156,7 +156,7 @@ class DataTest(NodeTest):
         self.node.start()
         self.check_nothing_is_deleted()
 
-    def test_an_outdated_slave_deletes_nothing(self) -> None:
+    def test_a_stale_slave_deletes_nothing(self) -> None:
         self.node.stop()
         self.master.kill()
         slave = self.grid.add("slave1")

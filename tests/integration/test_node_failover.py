@@ -50,7 +50,7 @@ class ReplicaFailureTest(NodeTest):
         self.assertEqual(self.ask("demand.Hello"), "demand")
         self.assertEqual(self.admin.getServerPid("always"), self.always_server_pid)
 
-    def test_an_outdated_slave_does_not_undo_an_update(self) -> None:
+    def test_a_stale_slave_does_not_undo_an_update(self) -> None:
         self.slave.stop()
         self.sync(server("demand"), server("new", activation="always"))
         pid = self.wait_new_process("new")
@@ -62,7 +62,7 @@ class ReplicaFailureTest(NodeTest):
         self.assertEqual(self.admin.getServerPid("new"), pid)
         self.assertEqual(self.grid.journal("always").count("started"), 1)
 
-    def test_an_outdated_slave_does_not_refuse_the_registrations_of_newly_deployed_adapters(self) -> None:
+    def test_a_stale_slave_does_not_refuse_the_registrations_of_newly_deployed_adapters(self) -> None:
         self.slave.stop()
         # The update adds a server, makes an existing adapter join a group, and gives an existing server a new adapter.
         adapters = {"new": adapter(), "demand": adapter(replicaGroupId="group"), "always": adapter("Gained")}

@@ -9,7 +9,7 @@ import unittest
 import Ice
 from support.commands import muster, run
 from support.descriptors import adapter, application, group, member, server, well_known
-from support.founded_grid import APPLICATION, FoundedGridTest
+from support.bootstrapped_grid import APPLICATION, BootstrappedGridTest
 from support.grid import MUSTER, wait_until
 from support.ice_client import IceGrid, communicator
 from support.node_test import NodeTest
@@ -155,9 +155,9 @@ class ReturnTest(ReplacedTest):
         self.assertEqual(self.grid.journal("s").count("started"), 1)
 
 
-class ReturningAgentTest(FoundedGridTest):
+class ReturningAgentTest(BootstrappedGridTest):
     def test_an_old_master_that_returns_alone_makes_no_running_service_vanish(self):
-        old = self.founder
+        old = self.first_server
         old.kill()
         self.slave.muster("replicas", "promote", "b", token=self.token)
         (self.folder / "app.xml").write_text(APPLICATION.format(name="new", node="n", pid=os.getpid()))
@@ -173,22 +173,22 @@ class ReturningAgentTest(FoundedGridTest):
         wait_until(lambda: "NXDOMAIN" in old.dig("unknown.service.consul"), "it is sure again")
 
     def test_an_old_master_that_has_become_a_slave_is_not_advised_to_use_force(self):
-        third = self.add("c", "--server", self.founder).start()
-        self.founder.suspend()  # The first attempt of the command goes to this master.
+        third = self.add("c", "--server", self.first_server).start()
+        self.first_server.suspend()  # The first attempt of the command goes to this master.
         self.slave.muster("replicas", "promote", "b", token=self.token)
-        self.founder.kill()
+        self.first_server.kill()
         (self.folder / "app.xml").write_text(APPLICATION.format(name="new", node="n", pid=os.getpid()))
         self.slave.muster("app", "add", self.folder / "app.xml", "--wait", token=self.token)
         third.wait_health({"n/new-1": "passing"}, "new")
         self.slave.kill()
         third.kill()
-        self.founder.start(wait=False).wait_log("event=problem_found kind=other_grid")
+        self.first_server.start(wait=False).wait_log("event=problem_found kind=other_grid")
         third.start(wait=False)
-        self.wait_problems(self.founder, "no_master")
+        self.wait_problems(self.first_server, "no_master")
 
 
 class MissedDeploymentTest(ReplacedTest):
-    def test_a_restarted_node_runs_no_old_version_from_an_outdated_slave(self):
+    def test_a_restarted_node_runs_no_old_version_from_a_stale_slave(self):
         self.deploy(server("s", {"Version": "1"}), server("same"))
         self.slave.stop()
         self.sync(server("s", {"Version": "2"}), server("same"))

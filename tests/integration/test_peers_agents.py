@@ -27,10 +27,11 @@ class ProxyTest(MachinesTest):
         """Starts an agent and a program on each, and Traefik with `self.edge` on one more. Returns those agents."""
         self.agents = []
         self.grid.members = lambda: self.agents
-        founder = self.start_agent(self.add_machine(servers[0]), "--server")
-        self.join = ("--join", founder.machine.host)
-        agents = [founder, *(self.start_agent(self.add_machine(name), *self.join, *["--server"] * (name in servers))
-                             for name in servers[1:] + others)]
+        first_server = self.start_agent(self.add_machine(servers[0]), "--server")
+        self.join = ("--join", first_server.machine.host)
+        agents = [first_server,
+                  *(self.start_agent(self.add_machine(name), *self.join, *["--server"] * (name in servers))
+                    for name in servers[1:] + others)]
         self.edge = self.start_agent(self.add_machine("edge"), *self.join)
         # Traefik neither checks nor retries, so only Muster can take a program out.
         self.enterContext(Program(

@@ -148,7 +148,7 @@ class PowerCutTest(unittest.TestCase):
         self.assertEqual(names - earlier_names - adder.attempted, set(), "objects that no client has added")
         return names
 
-    def test_a_master_keeps_every_acknowledged_change(self):
+    def test_a_master_keeps_every_acsnapshotd_change(self):
         with Grid() as grid:
             master = grid.add("Master")
             earlier_names = set()
@@ -161,7 +161,7 @@ class PowerCutTest(unittest.TestCase):
                 earlier_names = self.check_objects(master, adder, earlier_names)
                 master.stop()
 
-    def test_a_promoted_slave_has_every_acknowledged_change(self):
+    def test_a_promoted_slave_has_every_acsnapshotd_change(self):
         for seed in (0, 3):
             with self.subTest(seed=seed), Grid() as grid:
                 master, slave = grid.add("Master"), grid.add("slave1")

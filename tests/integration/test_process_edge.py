@@ -11,7 +11,7 @@ from pathlib import Path
 import Ice
 from support.commands import run
 from support.descriptors import application, python_server, script
-from support.founded_grid import APPLICATION
+from support.bootstrapped_grid import APPLICATION
 from support.grid import MUSTER, wait_until
 from support.nodes import NodeGrid
 from support.ports import free_port

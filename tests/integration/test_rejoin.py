@@ -5,20 +5,20 @@ from pathlib import Path
 
 from support import objects
 from support.commands import muster
-from support.founded_grid import FoundedGridTest
+from support.bootstrapped_grid import BootstrappedGridTest
 from support.grid import Grid, wait_until
 from support.nodes import is_alive
 
 
-class AgentsTest(FoundedGridTest):
+class AgentsTest(BootstrappedGridTest):
     def make_a_refused_server(self):
         """`c` has a token that the new master `b` lacks."""
-        third = self.add("c", "--server", "--run-programs", self.founder).start()
+        third = self.add("c", "--server", "--run-programs", self.first_server).start()
         self.pid = self.deploy("shop", third)
         self.slave.stop()
         for name in ("lost", "lost-too"):
-            self.founder.muster("token", "create", name)
-        self.founder.kill()
+            self.first_server.muster("token", "create", name)
+        self.first_server.kill()
         self.slave.start().muster("replicas", "promote", "b", "--force")
         wait_until(lambda: "`muster replicas rejoin c`" in self.slave.muster("status"), "c is refused")
         return third
@@ -42,9 +42,9 @@ class AgentsTest(FoundedGridTest):
         wait_until(lambda: "rejoin_replica" in str(third.api().get("/events")), "the event log has it")
 
     def test_no_data_is_given_up_without_another_master(self):
-        self.assertIn("first promote", self.founder.muster("replicas", "rejoin", "a", status=1))
-        self.assertIn("no replica named", self.founder.muster("replicas", "rejoin", "x", status=1))
-        self.founder.kill()
+        self.assertIn("first promote", self.first_server.muster("replicas", "rejoin", "a", status=1))
+        self.assertIn("no replica named", self.first_server.muster("replicas", "rejoin", "x", status=1))
+        self.first_server.kill()
         self.assertIn("no master", self.slave.muster("replicas", "rejoin", "b", status=1))
 
 

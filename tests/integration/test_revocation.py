@@ -11,7 +11,7 @@ from pathlib import Path
 import Ice
 from support.agents import AgentGrid
 from support.commands import muster, run
-from support.founded_grid import APPLICATION, FoundedGridTest
+from support.bootstrapped_grid import APPLICATION, BootstrappedGridTest
 from support.grid import wait_until
 from support.ice_client import communicator
 from support.nodes import is_alive
@@ -19,9 +19,9 @@ from support.raw_caller import Caller
 from support.services import wait_equal
 
 
-class TheftTest(FoundedGridTest):
+class TheftTest(BootstrappedGridTest):
     def revoke(self, name, *options, at=None, status=0):
-        return (at or self.founder).muster("nodes", "revoke", name, *options, token=self.token, status=status)
+        return (at or self.first_server).muster("nodes", "revoke", name, *options, token=self.token, status=status)
 
     def steal(self, name):
         return shutil.copytree(self.folder / f"ca-{name}", self.folder / f"stolen-{name}")
@@ -55,24 +55,24 @@ class RevocationTest(TheftTest):
     def test_a_stolen_certificate_ends_everywhere_and_a_new_one_works_at_once(self):
         stolen = self.steal("n")
         self.deploy("gone")
-        self.founder.muster("app", "remove", "gone")
-        self.deploy("other", self.add("m", "--run-programs", self.founder).start())
-        connections = [self.connect(stolen, server) for server in (self.founder, self.slave)]
+        self.first_server.muster("app", "remove", "gone")
+        self.deploy("other", self.add("m", "--run-programs", self.first_server).start())
+        connections = [self.connect(stolen, server) for server in (self.first_server, self.slave)]
         output = self.revoke("n", at=self.slave)
         self.assertIn("  gone: gone-1\n  web: web-1\n", output)
         self.assertNotRegex(output, "other|warning")
         for connection in connections:
             self.assertRaises(Ice.LocalException, connection.ice_ping)
-        self.assert_refused(stolen, self.founder, self.slave)
-        self.founder.wait_log("event=revoked_certificate_refused name=n address=127.0.0.1")
+        self.assert_refused(stolen, self.first_server, self.slave)
+        self.first_server.wait_log("event=revoked_certificate_refused name=n address=127.0.0.1")
         self.agent.wait_log("event=own_certificate_revoked")
-        wait_equal(lambda: self.events(self.founder, "revoke_certificates"), [("n", "")])
+        wait_equal(lambda: self.events(self.first_server, "revoke_certificates"), [("n", "")])
 
         self.renew(self.agent)
         self.agent.reload()
-        self.wait_problems(self.founder)
+        self.wait_problems(self.first_server)
         self.assertTrue(is_alive(self.pid))
-        self.assert_refused(stolen, self.founder, self.slave)
+        self.assert_refused(stolen, self.first_server, self.slave)
 
     def test_a_session_that_is_resumed_does_not_get_around_it(self):
         stolen = self.steal("n")
@@ -81,7 +81,7 @@ class RevocationTest(TheftTest):
 
         def greeting(session=None):
             with context.wrap_socket(ssl.socket(), server_hostname="localhost", session=session) as connection:
-                connection.connect(("127.0.0.1", self.founder.client_port))
+                connection.connect(("127.0.0.1", self.first_server.client_port))
                 return connection.session_reused, connection.recv(4), connection.session
 
         session = greeting()[2]
@@ -94,8 +94,8 @@ class RevocationTest(TheftTest):
 
     def test_a_revoked_server_is_refused_by_agents_after_a_restart_without_any_other_server(self):
         self.assertIn("the whole database", self.revoke("b"))
-        self.wait_problems(self.founder, "slave_missing")
-        self.founder.kill()
+        self.wait_problems(self.first_server, "slave_missing")
+        self.first_server.kill()
         self.agent.kill()
         sessions = self.agent.log().count("event=session_opened")
         refusals = self.agent.log().count("event=revoked_certificate_refused name=b")
@@ -109,7 +109,7 @@ class RevocationTest(TheftTest):
 
     def test_it_works_without_a_master_and_reaches_one_that_returns(self):
         stolen = self.steal("n")
-        self.founder.kill()
+        self.first_server.kill()
         self.wait_problems(self.slave, "no_master")
         self.assertIn("'a' is the master", self.revoke("a", at=self.slave, status=1))
         self.assertIn("get the revocation when they reconnect: replica 'a'", self.revoke("n", at=self.slave))
@@ -117,8 +117,8 @@ class RevocationTest(TheftTest):
         self.slave.start(wait=False)  # It hears no other machine, so it stays stale.
         wait_until(lambda: self.slave.api(self.token).get("/replicas"), "b serves")
         self.assert_refused(stolen, self.slave)
-        self.founder.start()
-        self.assert_refused(stolen, self.founder)
+        self.first_server.start()
+        self.assert_refused(stolen, self.first_server)
 
     def test_a_revoked_server_is_not_promoted_to_bring_back_its_own_data_later(self):
         self.assertIn("Empty its data directory", self.revoke("b"))
@@ -126,7 +126,7 @@ class RevocationTest(TheftTest):
         self.assertIn("as revoked", self.slave.muster("replicas", "promote", "b", token=self.token, status=1))
 
     def test_an_agent_that_was_stopped_and_may_run_programs_is_named_as_away(self):
-        self.add("s", "--run-programs", self.founder).start().stop()
+        self.add("s", "--run-programs", self.first_server).start().stop()
         self.assertIn("when they reconnect: node 's'", self.revoke("b"))
 
     def test_the_command_says_what_it_cannot_do(self):
@@ -137,43 +137,43 @@ class RevocationTest(TheftTest):
         self.assertIn("stays valid", self.revoke("b", "--until", 1_800_000_000))
         self.agent.suspend()
         self.addCleanup(self.agent.resume)
-        self.assertEqual(self.founder.api(self.token).post("/nodes/x/revoke")["pending"],
+        self.assertEqual(self.first_server.api(self.token).post("/nodes/x/revoke")["pending"],
                          [{"kind": "node", "name": "n", "reason": "unconfirmed"}])
         self.assertEqual([one["name"] for one in self.slave.api().get("/revocations")], ["b", "typo", "x"])
 
     def test_a_revocation_that_cannot_be_stored_holds_and_is_stored_later(self):
-        file = self.founder.data / "registry/revocations"
+        file = self.first_server.data / "registry/revocations"
         file.unlink(missing_ok=True)
         file.mkdir()
         self.assertIn("cannot store it yet", self.revoke("n", status=1))
-        self.assert_refused(self.folder / "ca-n", self.founder)
+        self.assert_refused(self.folder / "ca-n", self.first_server)
         file.rmdir()
         wait_until(file.is_file, "the revocation is stored")
-        for machine in (self.slave, self.founder):
+        for machine in (self.slave, self.first_server):
             machine.kill()
-        shutil.rmtree(self.founder.data / "node")  # which has a copy
-        self.founder.start("--force")
-        self.assert_refused(self.folder / "ca-n", self.founder)
+        shutil.rmtree(self.first_server.data / "node")  # which has a copy
+        self.first_server.start("--force")
+        self.assert_refused(self.folder / "ca-n", self.first_server)
 
     def test_a_revocation_is_not_lost_if_the_replica_stops_before_it_retries_the_write(self):
-        file = self.founder.data / "registry/revocations"
+        file = self.first_server.data / "registry/revocations"
         file.unlink(missing_ok=True)
         file.mkdir()
         self.assertIn("cannot store it yet", self.revoke("n", status=1))
         file.rmdir()
-        self.founder.stop()
+        self.first_server.stop()
         self.slave.kill()
-        shutil.rmtree(self.founder.data / "node")  # which has a copy
-        self.founder.start("--force")
-        self.assert_refused(self.folder / "ca-n", self.founder)
+        shutil.rmtree(self.first_server.data / "node")  # which has a copy
+        self.first_server.start("--force")
+        self.assert_refused(self.folder / "ca-n", self.first_server)
 
     def revoke_and_lose_the_first_answer(self, later_token, status):
         """Revokes `n` through a proxy, which uses `later_token` after the loss."""
-        founder, tokens = self.founder, [self.token]
+        first_server, tokens = self.first_server, [self.token]
 
         class Proxy(http.server.BaseHTTPRequestHandler):
             def do_GET(self):
-                code, _, text = founder.request(self.command, self.path, Authorization=f"Bearer {tokens[-1]}")
+                code, _, text = first_server.request(self.command, self.path, Authorization=f"Bearer {tokens[-1]}")
                 if self.command == "POST" and len(tokens) == 1:
                     tokens.append(later_token)
                     return
@@ -214,7 +214,7 @@ class RevocationTest(TheftTest):
         self.assertEqual(signed.returncode, 0, signed.stderr)
         self.agent.reload()
         self.assertEqual(json.loads(self.revoke("n", "--json"))["until_ms"], int(ahead_ms))
-        self.assert_refused(folder, self.founder, self.slave)
+        self.assert_refused(folder, self.first_server, self.slave)
 
     def test_the_command_does_not_claim_to_revoke_the_postdated_certificates_of_other_tools(self):
         self.assertIn("is revoked only if its validity began by then", self.revoke("n"))
@@ -223,40 +223,40 @@ class RevocationTest(TheftTest):
 class RestoreTest(TheftTest):
     def setUp(self):
         super().setUp()
-        self.founder.muster("nodes", "revoke", self.grid.certificate("early").name.removeprefix("ca-"))
-        muster("db", "backup", self.founder.data / "registry", self.folder / "backup")
+        self.first_server.muster("nodes", "revoke", self.grid.certificate("early").name.removeprefix("ca-"))
+        muster("db", "backup", self.first_server.data / "registry", self.folder / "backup")
         self.stolen = self.grid.certificate("late")
         self.revoke("late")
 
     def restore(self, *lost):
-        self.founder.kill()
+        self.first_server.kill()
         for folder in lost:
-            shutil.rmtree(self.founder.data / folder)
-        muster("db", "restore", self.folder / "backup", self.founder.data / "registry")
-        self.founder.start("--force")
+            shutil.rmtree(self.first_server.data / folder)
+        muster("db", "restore", self.folder / "backup", self.first_server.data / "registry")
+        self.first_server.start("--force")
 
     def test_a_restored_master_learns_it_from_a_slave_before_it_serves(self):
         self.restore("registry", "node")
-        self.assert_refused(self.stolen, self.founder)
+        self.assert_refused(self.stolen, self.first_server)
 
     def test_the_only_server_learns_it_from_its_own_node(self):
         self.slave.kill()
         self.restore("registry")
-        self.assert_refused(self.stolen, self.founder)
+        self.assert_refused(self.stolen, self.first_server)
 
     def test_if_only_an_agent_has_it_the_operator_is_told_what_to_run(self):
         self.slave.kill()
         self.restore("registry", "node")
-        self.assert_refused(self.folder / "ca-early", self.founder)
+        self.assert_refused(self.folder / "ca-early", self.first_server)
 
         def advice():
-            problems = self.founder.api().get("/problems")
+            problems = self.first_server.api().get("/problems")
             return [one["message"] for one in problems if one["kind"] == "revocation_missing"]
 
         command = wait_until(advice, "the problem appears")[0].split("`")[1].split()
-        self.connect(self.stolen, self.founder)
-        self.founder.muster(*command[1:])
-        self.assert_refused(self.stolen, self.founder)
+        self.connect(self.stolen, self.first_server)
+        self.first_server.muster(*command[1:])
+        self.assert_refused(self.stolen, self.first_server)
         wait_equal(advice, [])
 
 
@@ -265,39 +265,40 @@ class MachineTest(TheftTest):
         self.renew(self.agent, "--no-programs")
         self.agent.properties["Muster.Node.RunsPrograms"] = 1
         self.agent.reload()
-        self.wait_problems(self.founder, "installation_failed")
+        self.wait_problems(self.first_server, "installation_failed")
         wait_until(lambda: not is_alive(self.pid), "its program has ended")
-        self.assertIs(self.founder.api().get("/nodes/n")["runs_programs"], False)
+        self.assertIs(self.first_server.api().get("/nodes/n")["runs_programs"], False)
         file = self.folder / "app.xml"
         file.write_text(APPLICATION.format(name="s3cret", node="n", pid=1))
-        self.assertIn("does not allow it to run programs", self.founder.muster("app", "add", file, status=1))
+        self.assertIn("does not allow it to run programs", self.first_server.muster("app", "add", file, status=1))
         self.assertFalse(Path(self.agent.data, "node/servers/s3cret-1").exists())
         self.agent.consul.register("db", Name="db")
-        self.founder.wait_health({"n/db": "passing"}, "db")
+        self.first_server.wait_health({"n/db": "passing"}, "db")
 
     def test_a_machine_is_an_event_when_it_joins_moves_or_begins_to_run_programs(self):
         joined = [("a", "node"), ("b", "node"), ("b", "replica"), ("n", "node")]
-        wait_equal(lambda: sorted(self.events(self.founder, "machine_joined")), joined)
-        for machine in (self.founder, self.agent):
+        wait_equal(lambda: sorted(self.events(self.first_server, "machine_joined")), joined)
+        for machine in (self.first_server, self.agent):
             machine.stop()
-        self.founder.start()
+        self.first_server.start()
         self.slave.options.append("--run-programs")
         self.slave.stop()
         self.slave.start()
-        thief = Caller(self.client_with(self.steal("n"), Ice__Default__SourceAddress="127.0.0.7"), self.founder, "n")
+        thief = Caller(self.client_with(self.steal("n"), Ice__Default__SourceAddress="127.0.0.7"),
+                       self.first_server, "n")
         thief.greet_as_node("n")
         self.agent.start()
-        wait_equal(lambda: self.events(self.founder, "machine_moved"),
+        wait_equal(lambda: self.events(self.first_server, "machine_moved"),
                    [("n", "node, before at 127.0.0.1"), ("n", "node, before at 127.0.0.7")])
-        wait_equal(lambda: self.events(self.founder, "machine_runs_programs"), [("n", ""), ("b", "")])
-        self.assertEqual(sorted(self.events(self.founder, "machine_joined")), joined)
+        wait_equal(lambda: self.events(self.first_server, "machine_runs_programs"), [("n", ""), ("b", "")])
+        self.assertEqual(sorted(self.events(self.first_server, "machine_joined")), joined)
 
-        self.founder.muster("app", "remove", "web")
+        self.first_server.muster("app", "remove", "web")
         self.agent.kill()
-        self.wait_problems(self.founder, "agent_missing")
-        self.founder.muster("nodes", "forget", "n")
+        self.wait_problems(self.first_server, "agent_missing")
+        self.first_server.muster("nodes", "forget", "n")
         self.agent.start()
-        wait_equal(lambda: self.events(self.founder, "machine_joined").count(("n", "node")), 2)
+        wait_equal(lambda: self.events(self.first_server, "machine_joined").count(("n", "node")), 2)
 
 
 if __name__ == "__main__":

@@ -129,28 +129,28 @@ class TwoMastersTest(unittest.TestCase):
         self.assertEqual(object_names(second), {"kept", "of-slave1"})
         self.assertEqual(len(glob.glob(f"{second.database}/diverged-*")), 1)
 
-    def test_a_slave_that_lacks_acknowledged_changes_becomes_master_only_by_force(self):
-        grid, master, up_to_date, outdated = self.start_three()
-        outdated.stop()
+    def test_a_slave_that_lacks_acsnapshotd_changes_becomes_master_only_by_force(self):
+        grid, master, up_to_date, stale = self.start_three()
+        stale.stop()
         wait_active_slaves(master, 1)
         # Make two changes. The second carries the news to `up_to_date` that the first was acknowledged to its caller.
         for name in ("acknowledged", "after"):
             add(master, name)
         master.kill()
-        outdated.replica_name = "Master"
-        outdated.start(wait=False, **{"Ice.Default.Locator": grid.locator})
-        self.assertEqual(outdated.wait_end(), 1)
-        self.assertRegex(outdated.log(),
+        stale.replica_name = "Master"
+        stale.start(wait=False, **{"Ice.Default.Locator": grid.locator})
+        self.assertEqual(stale.wait_end(), 1)
+        self.assertRegex(stale.log(),
                          r"event=start_refused .*Start 'slave1' as the master, or this one with --force")
 
-        # With --force the outdated slave becomes the master. It then refuses the slave that has more changes.
-        outdated.start("--force", **{"Ice.Default.Locator": grid.locator})
-        add(outdated, "forced")
+        # With --force the stale slave becomes the master. It then refuses the slave that has more changes.
+        stale.start("--force", **{"Ice.Default.Locator": grid.locator})
+        add(stale, "forced")
         up_to_date.wait_phase("refused")
         self.assertIn("muster replicas rejoin", up_to_date.health()["trouble"])
-        for replica in (up_to_date, outdated):
+        for replica in (up_to_date, stale):
             replica.wait_log("muster replicas rejoin")
-        self.assertIn("event=slave_refused replica=slave1", outdated.log())
+        self.assertIn("event=slave_refused replica=slave1", stale.log())
         self.assertEqual(object_names(up_to_date), {"kept", "acknowledged", "after"})
         self.assertEqual(glob.glob(f"{up_to_date.database}/diverged-*"), [])
 

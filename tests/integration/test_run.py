@@ -187,7 +187,7 @@ class RefusalTest(RunTest):
         commands = [(self.command("run", "web", *WEB), "start its agent with --run-programs"),
                     (self.command("run", "web", "--on", "a", *WEB), "node 'a' runs no programs"),
                     (self.command("run", "web", "--on", "x", *WEB), "there is no node 'x'")]
-        # Only at the founder does a command find the first token.
+        # Only at the first server does a command find the first token.
         self.agent = self.grid.add_agent("n", server).start()
         commands.append((self.command("run", "web", *WEB), "MUSTER_TOKEN"))
         # Each waits a few seconds for the grid to settle, so they run side by side.

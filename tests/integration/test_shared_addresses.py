@@ -34,7 +34,7 @@ class DockerBridgeTest(unittest.TestCase):
         members[0].do("rest")
         return members
 
-    def test_a_node_that_is_cut_off_does_not_take_the_others_for_dead(self) -> None:
+    def test_a_node_that_is_partitioned_does_not_take_the_others_for_dead(self) -> None:
         a, b, c = self.start_three()
         self.network.cut("A")
         wait_until(lambda: "cluster_left" in a.errors(), "A finds itself in the minority and leaves")

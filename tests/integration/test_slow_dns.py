@@ -38,26 +38,26 @@ class GridTest(HostsTest):
         self.dns.names["servers.dns"] = [server.machine.host for server in servers]
         return servers
 
-    def check_outdated_slave_is_not_promoted(self, has_last_addresses):
-        master, outdated, newer = self.start_replicas("Master", "Outdated", "Newer")
-        outdated.stop()
+    def check_stale_slave_is_not_promoted(self, has_last_addresses):
+        master, stale, newer = self.start_replicas("Master", "Outdated", "Newer")
+        stale.stop()
         self.add_application(master, "acknowledged")
         self.wait(lambda: "acknowledged" in newer.muster("app", "list", at=newer), "the slave has the change")
         master.kill()
         if not has_last_addresses:
-            Path(outdated.database, "names").unlink()
-        self.network.set_name("outdated.dns", outdated.machine.host)
+            Path(stale.database, "names").unlink()
+        self.network.set_name("outdated.dns", stale.machine.host)
         self.dns.slow_down()
-        outdated.replica_name = "Master"
-        self.assertEqual(outdated.start(wait=False).wait_end(), 1)
-        self.assertRegex(outdated.log(), "event=start_refused.*'Newer'")
-        self.assertEqual("event=name_lookup_pending" in outdated.log(), not has_last_addresses)
+        stale.replica_name = "Master"
+        self.assertEqual(stale.start(wait=False).wait_end(), 1)
+        self.assertRegex(stale.log(), "event=start_refused.*'Newer'")
+        self.assertEqual("event=name_lookup_pending" in stale.log(), not has_last_addresses)
 
     def test_a_promotion_does_not_drop_a_change_while_a_first_lookup_is_slow(self):
-        self.check_outdated_slave_is_not_promoted(has_last_addresses=False)
+        self.check_stale_slave_is_not_promoted(has_last_addresses=False)
 
     def test_a_promotion_finds_the_newer_slave_at_its_last_address(self):
-        self.check_outdated_slave_is_not_promoted(has_last_addresses=True)
+        self.check_stale_slave_is_not_promoted(has_last_addresses=True)
 
     def test_replicas_restart_at_their_last_addresses_without_dns(self):
         replicas = self.start_replicas("Master", "Slave")

@@ -195,7 +195,7 @@ class Release040Test(Release030Test):
             self.assertIn(b"muster", (self.agent.data / "node/muster" / name).read_bytes()[:8])
         self.test_without_a_replica_the_stored_plans_start_the_copy_at_its_last_port()
 
-    def test_without_a_replica_the_last_knowledge_has_the_other_machine_and_the_tokens(self):
+    def test_without_a_replica_the_last_snapshot_has_the_other_machine_and_the_tokens(self):
         self.start_alone(self.agent).wait_health(WEB_HEALTH)
         _, headers, text = self.agent.request("GET", "/v1/health/service/web")
         self.assertIn("X-Muster-Stale", headers)

@@ -391,7 +391,7 @@ class Release060Test(EachRelease, OperatorTest):
         self.assertEqual(self.versions(), ["1"] * 3)
 
     @needs_namespaces
-    def test_a_node_starts_only_the_servers_whose_last_version_the_outdated_slave_has(self):
+    def test_a_node_starts_only_the_servers_whose_last_version_the_stale_slave_has(self):
         self.master.client_port = 10002  # the node's stored grid has this port
         self.enterContext(mock.patch.dict(os.environ, PATH=f"{self.grid.programs}:{os.environ['PATH']}"))
         self.start_node_without_a_master()

@@ -103,7 +103,7 @@ class PartitionTest(PartitionedTakeoverTest):
         self.peers.heal()
         self.settle()
 
-    def test_a_master_that_is_cut_off_acknowledges_nothing_and_later_saves_its_tail(self):
+    def test_a_master_that_is_partitioned_acsnapshots_nothing_and_later_saves_its_tail(self):
         master, *slaves = self.found({})
         for network in (self.arbiter, self.peers):
             network.cut(master.host)

@@ -1,4 +1,4 @@
-"""What a replica answers while it is cut off: nothing that a takeover or the master could prove wrong."""
+"""What a replica answers while it is partitioned: nothing that a takeover or the master could prove wrong."""
 
 import contextlib
 import http.client
@@ -25,14 +25,14 @@ def last_contact_ms(replica):
 
 
 class CutOffMasterTest(PartitionedTakeoverTest):
-    def cut_off(self, master):
+    def partition(self, master):
         for network in (self.arbiter, self.peers):
             network.cut(master.host)
 
     def test_a_repeated_deregistration_got_200_and_the_instance_came_back(self):
         master, *slaves = self.found(ONE_SLAVE)
         master.agent.register("web-1", Check=ttl())
-        self.cut_off(master)
+        self.partition(master)
         first = master.agent.send("PUT", "agent/service/deregister/web-1")
         wait_until(lambda: not master.agent.health(), "the master's own copy lacks the instance")
         requests = [master.agent.send("PUT", target)
@@ -43,7 +43,7 @@ class CutOffMasterTest(PartitionedTakeoverTest):
     def test_a_master_that_may_be_replaced_confirmed_what_its_copy_showed(self):
         master, *_ = self.found(ONE_SLAVE)
         master.agent.register("web-1")
-        self.cut_off(master)
+        self.partition(master)
         requests = [master.agent.send("PUT", "agent/service/deregister/unknown"),
                     master.agent.send("PUT", "agent/service/register", {"ID": "web-1", "Name": "web", "Port": 80}),
                     master.agent.send("GET", "health/service/web?consistent")]
@@ -53,7 +53,7 @@ class CutOffMasterTest(PartitionedTakeoverTest):
 
 
 class CutOffSlaveTest(PartitionedTakeoverTest):
-    def test_a_consistent_read_lacked_an_acknowledged_change(self):
+    def test_a_consistent_read_lacked_an_acsnapshotd_change(self):
         # The master gives the slave up long before the slave misses the master.
         master, slave, _ = self.found(PATIENT | {"Muster.Registry.ReplicationTimeout": 2000})
         master.agent.register("web-1")
@@ -94,7 +94,7 @@ class TooFewSlavesTest(TakeoverTest):
         slave.kill()
         return pending
 
-    def test_a_slave_confirmed_a_repeated_report_that_was_not_acknowledged(self):
+    def test_a_slave_confirmed_a_repeated_report_that_was_not_acsnapshotd(self):
         master, slave, lost = self.found(self.NEEDS_BOTH)
         master.agent.register("web-1", Check=ttl())
         report = "agent/check/fail/service:web-1"

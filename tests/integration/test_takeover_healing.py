@@ -86,7 +86,7 @@ class RestoreTest(TakeoverTest):
 
 
 class EmptyReplicaTest(TakeoverTest):
-    def test_an_empty_replica_that_started_first_founded_a_second_grid(self):
+    def test_an_empty_replica_that_started_first_bootstrapped_a_second_grid(self):
         master, slave, emptied = self.found(PATIENT_WITH_PEERS)
         for replica in (emptied, slave, master):
             replica.kill()

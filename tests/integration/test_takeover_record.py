@@ -106,15 +106,15 @@ class WrongRecordTest(TakeoverTest):
         self.command("promote", master.name)
         self.settle()
 
-    def test_a_grid_that_an_empty_replica_has_founded_alone_by_mistake_destroys_no_data(self):
+    def test_a_grid_that_an_empty_replica_has_bootstrapped_alone_by_mistake_destroys_no_data(self):
         [keeper] = self.found(HASTY, "a")
         keeper.kill()
         self.etcd.delete(KEY)
-        founder = self.add_replicas(HASTY, "b")[-1].start(**{"Muster.Registry.FoundAlone": 1})
+        first_server = self.add_replicas(HASTY, "b")[-1].start(**{"Muster.Registry.FoundAlone": 1})
         keeper.start(wait=False)
         wait_until(lambda: "database" in keeper.health()["trouble"], "the keeper reports another database")
-        founder.stop()
-        shutil.rmtree(founder.database)
+        first_server.stop()
+        shutil.rmtree(first_server.database)
         self.etcd.delete(KEY)
         self.command("promote", keeper.name)
         self.start_all()

@@ -85,7 +85,7 @@ class VisibilityTest(unittest.TestCase):
         for slave in self.slaves:
             wait_until(lambda replica=slave: object_names(replica) == expected, f"{slave.name} has all objects")
 
-    def test_a_restarted_slave_denies_nothing_that_its_master_has_acknowledged(self):
+    def test_a_restarted_slave_denies_nothing_that_its_master_has_acsnapshotd(self):
         slave = self.grid.replicas[1]
         slave.stop()
         with administration(self.master) as (client, admin):

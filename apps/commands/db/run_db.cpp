@@ -104,8 +104,8 @@ int run(const config::backup_database& command) {
   if (const auto ready = os::become_reader(command.database); !ready) return fail_db_command("backup", ready.error());
   const auto size = os::backup_database(command.database, command.folder, warn_of_damage("backup"));
   if (!size) return fail_db_command("backup", size.error());
-  const bool is_outdated = os::is_marked_outdated(command.database);
-  if (is_outdated) {
+  const bool is_stale = os::is_marked_stale(command.database);
+  if (is_stale) {
     print_warning("muster db backup",
                   "this replica is outdated or follows no master, so the backup may lack changes; `muster backup save` "
                   "fetches the master's data");
@@ -113,7 +113,7 @@ int run(const config::backup_database& command) {
     os::mark_backed_up(command.database);
   }
   print_result(command.writes_json,
-               {{"folder", api::to_json_text(command.folder)}, {"bytes", *size}, {"stale", is_outdated}},
+               {{"folder", api::to_json_text(command.folder)}, {"bytes", *size}, {"stale", is_stale}},
                fmt::format("{} bytes in {}\n", *size, command.folder));
   return 0;
 }

@@ -14,13 +14,13 @@ namespace muster::apps::operate {
 namespace {
 
 /// How long to wait for the agent to answer, because a script may have only just started it.
-constexpr std::chrono::seconds agent_start_patience{5};
-constexpr std::chrono::seconds new_grid_patience{20};
+constexpr std::chrono::seconds agent_start_timeout{5};
+constexpr std::chrono::seconds new_grid_timeout{20};
 
-/// Repeats the attempt while it fails with `unavailable`, until `patience` has passed.
+/// Repeats the attempt while it fails with `unavailable`, until `timeout` has passed.
 template <typename Attempt>
-auto retry_for(duration patience, const Attempt& attempt) {
-  const auto deadline = os::now() + patience;
+auto retry_for(duration timeout, const Attempt& attempt) {
+  const auto deadline = os::now() + timeout;
   for (;;) {
     auto outcome = attempt();
     const bool may_pass = !outcome && outcome.error().code == errc::unavailable && os::now() < deadline;
@@ -54,7 +54,7 @@ result<json::value> check_new_grid(const config::property_map& properties) {
 
 result<int> bootstrap_grid(const command_line& line) {
   const auto grid = retry_for(
-      agent_start_patience, [&] { return find_grid(line.program, line.properties, agent_client::need::local_token); });
+      agent_start_timeout, [&] { return find_grid(line.program, line.properties, agent_client::need::local_token); });
   if (!grid) return fail(grid.error());
   if (!grid->agent || !(grid->agent->has_only_root_token() || grid->agent->peer().is_admin)) {
     return fail(errc::permission_denied,
@@ -64,7 +64,7 @@ result<int> bootstrap_grid(const command_line& line) {
   const auto created =
       call_route(std::bind_front(&agent_client::call, &*grid->agent), "POST", {"bootstrap"}, line.parameters);
   if (!created) return fail(created.error());
-  const auto replicas = retry_for(new_grid_patience, [&] { return check_new_grid(grid->properties); });
+  const auto replicas = retry_for(new_grid_timeout, [&] { return check_new_grid(grid->properties); });
   if (!replicas) return fail(replicas.error().code, "the grid is created, but {}", replicas.error().message);
   fmt::print("{}", line.writes_json ? json_line(*replicas) : list_view("replicas", replicas->as_array()));
   if (!line.writes_json) fmt::print("\nThe first token is in the file `admin-token` in this agent's data directory.\n");

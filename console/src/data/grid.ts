@@ -1,7 +1,7 @@
 import { createContext, useContext, useMemo } from "react";
-import type { Caller, Picture, Right, Server, Service } from "./types";
+import type { Caller, Snapshot, Right, Server, Service } from "./types";
 
-export interface Grid extends Picture {
+export interface Grid extends Snapshot {
   caller: Caller;
   isOld: boolean;
 }
@@ -16,7 +16,7 @@ export function useRight(needed: Exclude<Right, "read">): boolean {
 
 export const useValues = <Item>(items: Map<string, Item>): Item[] => useMemo(() => [...items.values()], [items]);
 
-/** The key of a service in the picture. As on the server, only A to Z have a case. */
+/** The key of a service in the snapshot. As on the server, only A to Z have a case. */
 export const serviceKey = (name: string): string => name.replace(/[A-Z]/g, (letter) => letter.toLowerCase());
 
 /** Gives one word for a service. It is idle only if it waits for a client. */

@@ -1,17 +1,17 @@
 // The tab's one event stream. EventSource cannot send a login, so this reads the events itself.
 import { useEffect, useState, useSyncExternalStore } from "react";
 import { isLoginRefused, open, pause } from "./client";
-import type { Picture } from "./types";
+import type { Snapshot } from "./types";
 
 /** A replica sends at least a comment every 3 s. */
 const silenceMsMax = 8000;
 
 export interface Feed {
-  picture?: Picture;
+  snapshot?: Snapshot;
   lostAt?: string;
 }
 
-function withChanges(before: Picture | undefined, data: string): Picture {
+function withChanges(before: Snapshot | undefined, data: string): Snapshot {
   const after: Record<string, Map<string, unknown>> = { ...before };
   for (const [name, changes] of Object.entries(JSON.parse(data) as Record<string, object>)) {
     const items = (after[name] = new Map(after[name]));
@@ -20,16 +20,16 @@ function withChanges(before: Picture | undefined, data: string): Picture {
       else items.set(key, item);
     }
   }
-  return after as unknown as Picture;
+  return after as unknown as Snapshot;
 }
 
-async function readStream(stop: AbortSignal, show: (picture: Picture) => void): Promise<void> {
+async function readStream(stop: AbortSignal, show: (snapshot: Snapshot) => void): Promise<void> {
   const silence = new AbortController();
   const watch = (): number => setTimeout(() => silence.abort(), silenceMsMax);
   let watchdog = watch();
   const response = await open("stream", { signal: AbortSignal.any([stop, silence.signal]) });
   const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader();
-  let picture: Picture | undefined;
+  let snapshot: Snapshot | undefined;
   let rest = "";
   for (let piece = await reader.read(); !piece.done; piece = await reader.read()) {
     clearTimeout(watchdog);
@@ -38,7 +38,7 @@ async function readStream(stop: AbortSignal, show: (picture: Picture) => void): 
     lines[0] = rest + lines[0];
     rest = lines.pop()!;
     for (const line of lines) {
-      if (line.startsWith("data: ")) show((picture = withChanges(picture, line.slice("data: ".length))));
+      if (line.startsWith("data: ")) show((snapshot = withChanges(snapshot, line.slice("data: ".length))));
     }
   }
 }
@@ -57,7 +57,7 @@ export function useFeed(onLoginRefused: () => void): Feed {
     const stop = new AbortController();
     void (async () => {
       while (!stop.signal.aborted) {
-        const failure = await readStream(stop.signal, (picture) => setFeed({ picture })).catch(
+        const failure = await readStream(stop.signal, (snapshot) => setFeed({ snapshot })).catch(
           (cause: unknown) => cause,
         );
         if (stop.signal.aborted) return;

@@ -212,7 +212,7 @@ export interface EventPage {
   at_end: boolean;
 }
 
-export interface Picture {
+export interface Snapshot {
   problems: Map<string, Problem>;
   replicas: Map<string, Replica>;
   nodes: Map<string, GridNode>;

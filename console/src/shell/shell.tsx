@@ -122,8 +122,11 @@ function Content(): ReactElement {
 }
 
 export function Shell({ caller, ...session }: Session & { caller: Caller }): ReactElement {
-  const { picture, lostAt } = useFeed(session.logOut);
-  const grid = useMemo(() => picture && { ...picture, caller, isOld: lostAt !== undefined }, [picture, caller, lostAt]);
+  const { snapshot, lostAt } = useFeed(session.logOut);
+  const grid = useMemo(
+    () => snapshot && { ...snapshot, caller, isOld: lostAt !== undefined },
+    [snapshot, caller, lostAt],
+  );
   const [notices, setNotices] = useState<Notice[]>([]);
   const dismiss = (notice: Notice): void => setNotices((all) => all.filter((one) => one !== notice));
   const notify = useCallback((notice: Notice) => {

@@ -10,10 +10,10 @@ void actor_meter::record_entry(envelope& item, const cell& owner) const {
   if (item.queued_at == instant_never) {
     item.queued_at = item.request ? item.request->time.start : owner.shared_kernel()->instruments().clock();
   }
-  work_figures* const figures = shared();
-  if (figures == nullptr) return;
+  work_metrics* const metrics = shared();
+  if (metrics == nullptr) return;
   item.is_counted = true;
-  figures->handle_entered();
+  metrics->handle_entered();
 }
 
 void actor_meter::record_exit(envelope& item, cell& owner) const noexcept {

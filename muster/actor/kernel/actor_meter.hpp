@@ -8,22 +8,22 @@
 
 namespace muster::actor_kernel {
 
-struct work_figures;
+struct work_metrics;
 
 /// Counts the messages that enter and leave the mailbox of a *measured* actor: one that is registered under a key, a
 /// singleton or an entity. Messages to other actors cost no clock read and no atomic addition, unless they carry a
 /// trace. Thread-safe.
 class actor_meter {
  public:
-  explicit actor_meter(work_figures* shared) noexcept : shared_{shared} {}
+  explicit actor_meter(work_metrics* shared) noexcept : shared_{shared} {}
 
   /// The metrics that the actor shares with the other actors of its key or entity kind. Null if the actor has no
   /// metrics.
-  [[nodiscard]] work_figures* shared() const noexcept { return shared_.load(std::memory_order_acquire); }
-  /// Starts recording the actor's metrics in `figures`. Has no effect if the actor already has metrics.
-  void measure_as(work_figures& figures) noexcept {
-    work_figures* none = nullptr;
-    shared_.compare_exchange_strong(none, &figures);
+  [[nodiscard]] work_metrics* shared() const noexcept { return shared_.load(std::memory_order_acquire); }
+  /// Starts recording the actor's metrics in `metrics`. Has no effect if the actor already has metrics.
+  void measure_as(work_metrics& metrics) noexcept {
+    work_metrics* none = nullptr;
+    shared_.compare_exchange_strong(none, &metrics);
   }
 
   /// Updates the metrics for a message that is about to enter the mailbox. Call `handle_left` when the message leaves
@@ -39,7 +39,7 @@ class actor_meter {
   void record_entry(envelope& item, const cell& owner) const;
   void record_exit(envelope& item, cell& owner) const noexcept;
 
-  std::atomic<work_figures*> shared_;
+  std::atomic<work_metrics*> shared_;
 };
 
 /// The message counters of one actor that has metrics. Any thread may read them. While the mailbox is open, only the

@@ -52,7 +52,7 @@ void pending_ask::handle_sent(tell_outcome outcome) {
   if (outcome == tell_outcome::accepted) return;
   fail_with(target_ ? to_result(outcome, *target_).error()
                     : error{errc::invalid_argument, "cannot send a message to a null ref"},
-            request_fate::not_delivered);
+            delivery_status::not_delivered);
 }
 
 void pending_ask::forget_ask::operator()(pending_ask* ask) const noexcept { ask->kernel_.asks().remove(*ask); }
@@ -108,10 +108,10 @@ pending_ask::completion pending_ask::end() {
   return completion{this};
 }
 
-void pending_ask::fail_with(error cause, request_fate fate) {
+void pending_ask::fail_with(error cause, delivery_status status) {
   const endpoint_ptr keep_alive{this};
   if (is_answer_queued_) return;
-  if (const auto completing = end()) complete(with_fate(std::move(cause), fate));
+  if (const auto completing = end()) complete(with_delivery_status(std::move(cause), status));
 }
 
 void pending_ask::handle_terminated(const endpoint_ptr&) {
@@ -132,11 +132,11 @@ void pending_ask::release_holder() {
   if (has_ended_.load()) target_->remove_watcher(this);
 }
 
-void pending_ask::handle_undelivered(const actor_address& to, const error& cause, request_fate fate) {
+void pending_ask::handle_undelivered(const actor_address& to, const error& cause, delivery_status status) {
   // Fail the ask only if the undelivered message was for the ask's own target, and not for another actor to which
   // `reply_to` was forwarded.
   if (target_ && target_->path() == to.path && (target_->stands_for_key() || target_->node() == to.node)) {
-    fail_with(cause, was_sent_again_ ? request_fate::unknown : fate);
+    fail_with(cause, was_sent_again_ ? delivery_status::unknown : status);
   }
 }
 
@@ -157,11 +157,11 @@ void pending_ask::handle_timer(std::uint64_t) {
   if (is_answer_queued_ && asker_ != nullptr) return;
   const auto completing = end();
   if (!completing) return;
-  const request_fate fate = record_->try_withdraw() ? request_fate::not_delivered : request_fate::unknown;
-  complete(with_fate(
+  const delivery_status status = record_->try_withdraw() ? delivery_status::not_delivered : delivery_status::unknown;
+  complete(with_delivery_status(
       {errc::timed_out, fmt::format("no answer from {} within {} ms", target_ ? target_->address() : actor_address{},
                                     std::chrono::duration_cast<std::chrono::milliseconds>(timeout_).count())},
-      fate));
+      status));
 }
 
 void pending_ask::add_watcher(const endpoint_ptr& watcher) {

@@ -58,7 +58,7 @@ class pending_ask : public endpoint, public short_lived {
   /// Fails the ask unless its target has accepted the request.
   void handle_sent(tell_outcome outcome);
   /// Fails the ask with this error, unless it has already ended or a remote answer is queued for decoding.
-  void fail_with(error cause, request_fate fate = request_fate::unknown);
+  void fail_with(error cause, delivery_status status = delivery_status::unknown);
   void handle_system_stopped();
   /// True if the target is a remote actor on that node.
   [[nodiscard]] bool targets_node(const actor_node& target_node) const {
@@ -75,7 +75,7 @@ class pending_ask : public endpoint, public short_lived {
   /// Called when another node has dropped its `reply_to` without answering.
   void handle_unanswered(std::string_view asked_path) final;
   /// Called when a message that contains this ask's `reply_to` could not be delivered to `to`.
-  void handle_undelivered(const actor_address& to, const error& cause, request_fate fate);
+  void handle_undelivered(const actor_address& to, const error& cause, delivery_status status);
   /// Records that `reply_to` has come back from another node and is being sent out again. The first send does not call
   /// this function, because the ref then still points to the `reply_endpoint`.
   void handle_ref_sent() final { was_sent_again_ = true; }
@@ -83,7 +83,7 @@ class pending_ask : public endpoint, public short_lived {
     fail_with(cause);
     return true;
   }
-  void refuse_call(const error& cause) final { fail_with(cause, request_fate::not_delivered); }
+  void refuse_call(const error& cause) final { fail_with(cause, delivery_status::not_delivered); }
 
  protected:
   pending_ask(kernel_state& kernel, std::uint64_t number, endpoint_ptr target, const terms& wanted);
@@ -134,11 +134,11 @@ class pending_ask : public endpoint, public short_lived {
 /// Clears the "safe to retry" flag of an error that a handler sends as its answer. The flag would mislead the asker,
 /// because it describes a request that the handler made, and not the asker's request.
 template <typename T>
-void forget_fate(T& /*answer*/) noexcept {}
-inline void forget_fate(error& answer) noexcept { answer.has_reached_no_handler = false; }
+void forget_delivery_status(T& /*answer*/) noexcept {}
+inline void forget_delivery_status(error& answer) noexcept { answer.has_reached_no_handler = false; }
 template <typename T>
-void forget_fate(result<T>& answer) noexcept {
-  if (!answer) forget_fate(answer.error());
+void forget_delivery_status(result<T>& answer) noexcept {
+  if (!answer) forget_delivery_status(answer.error());
 }
 
 template <typename Reply, typename Complete>
@@ -155,7 +155,7 @@ class typed_ask final : public pending_ask {
     const auto completing = self.end();
     if (!completing) return self.refuse_late_answer(type_of<A>, mode.refusal);
     result<Reply> outcome{tl::in_place, Reply(std::forward<A>(answer))};
-    forget_fate(*outcome);
+    forget_delivery_status(*outcome);
     self.count(/*failure=*/nullptr);
     self.complete_(std::move(outcome));
     return tell_outcome::accepted;
@@ -262,7 +262,7 @@ void ask_request(const std::shared_ptr<kernel_state>& kernel, const actor_ref<Ta
     const auto callee = target.template as<call<Request>>();
     if (target && !callee) {
       const error cause = unanswerable(*refs::target(target), type_of<Request>);
-      return complete(result<reply>{fail(with_fate(cause, request_fate::not_delivered))});
+      return complete(result<reply>{fail(with_delivery_status(cause, delivery_status::not_delivered))});
     }
     origin.handle_call_sent();
     auto unwrap = [complete = std::move(complete),

@@ -23,7 +23,7 @@ void wait_limit::handle_missed(const request_record& request) noexcept {
 
 bool backlog::refuses(const request_record& request, instant now) const noexcept {
   const std::uint32_t ahead = count_.load(std::memory_order_relaxed);
-  return ahead != 0 && pace_.load(std::memory_order_relaxed) * ahead > limit_.of(request, now);
+  return ahead != 0 && interval_.load(std::memory_order_relaxed) * ahead > limit_.of(request, now);
 }
 
 bool backlog::is_stale(const request_record& request, instant now) const noexcept {
@@ -36,21 +36,21 @@ void backlog::handle_missed(const request_record& request) noexcept {
   if (!is_overloaded()) {
     // A new overload begins, so measure the mean interval between handler starts afresh. The handlers need not be slow:
     // a single long stall may have caused the missed deadline.
-    pace_.store(duration{0}, std::memory_order_relaxed);
-    pace_samples_ = 0;
+    interval_.store(duration{0}, std::memory_order_relaxed);
+    interval_samples_ = 0;
     last_begun_at_ = instant_never;
   }
   limit_.handle_missed(request);
 }
 
 void backlog::handle_begun(instant now) noexcept {
-  constexpr std::uint32_t pace_samples_max = 128;
+  constexpr std::uint32_t interval_samples_max = 128;
   if (!is_overloaded()) return;
   const instant previous = std::exchange(last_begun_at_, now);
   if (previous == instant_never) return;
-  pace_samples_ = std::min(pace_samples_ + 1, pace_samples_max);
-  const duration pace = pace_.load(std::memory_order_relaxed);
-  pace_.store(pace + (now - previous - pace) / pace_samples_, std::memory_order_relaxed);
+  interval_samples_ = std::min(interval_samples_ + 1, interval_samples_max);
+  const duration interval = interval_.load(std::memory_order_relaxed);
+  interval_.store(interval + (now - previous - interval) / interval_samples_, std::memory_order_relaxed);
 }
 
 }  // namespace muster::actor_kernel

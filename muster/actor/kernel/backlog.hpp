@@ -57,9 +57,9 @@ class backlog {
 
  private:
   wait_limit limit_{/*overloaded_divisor=*/2};
-  std::atomic<duration> pace_{duration{0}};
+  std::atomic<duration> interval_{duration{0}};
   std::atomic<std::uint32_t> count_{0};
-  std::uint32_t pace_samples_{0};
+  std::uint32_t interval_samples_{0};
   instant last_begun_at_{instant_never};
 };
 

@@ -66,7 +66,7 @@ cell::cell(init_args&& args)
       batch_max_{args.options.batch_max != 0 ? args.options.batch_max : kernel_->batch_max()},
       tree_level_{args.tree_level},
       has_chosen_name_{!args.options.name.empty()},
-      intake_{*this, args.options, std::move(args.history), args.figures},
+      intake_{*this, args.options, std::move(args.history), args.metrics},
       life_{*this,           std::move(args.parent),    args.options.on_failure,
             args.actor_type, std::move(args.run_lease), std::move(args.rules)},
       instance_{*this, args.options.coroutines_max} {}
@@ -78,7 +78,7 @@ cell::~cell() = default;
 actor_node cell::node() const { return kernel_->node(); }
 
 std::string_view cell::measured_key() const noexcept {
-  if (const work_figures* const figures = intake_.meter().shared()) return figures->name;
+  if (const work_metrics* const metrics = intake_.meter().shared()) return metrics->name;
   return life_.parent() != nullptr ? life_.parent()->measured_key() : std::string_view{};
 }
 

@@ -60,9 +60,9 @@ class cell : public endpoint, public runnable, public short_lived {
     spawn_options options;
     std::string_view actor_type;                 ///< the name of the actor's class, for the log
     std::shared_ptr<const lease> run_lease{};    ///< the actor stops when this expires; may be null
-    std::unique_ptr<tenure> rules{};             ///< hooks for an actor that can move between nodes; may be null
+    std::unique_ptr<handoff_hooks> rules{};      ///< hooks for an actor that can move between nodes; may be null
     std::shared_ptr<handler_history> history{};  ///< handler times shared by one entity kind; otherwise null
-    work_figures* figures{nullptr};              ///< the actor's metrics, or null; see `actor_meter`
+    work_metrics* metrics{nullptr};              ///< the actor's metrics, or null; see `actor_meter`
   };
 
   ~cell() override;

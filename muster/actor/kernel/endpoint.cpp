@@ -21,8 +21,8 @@ std::strong_ordering compare_actors(const endpoint& a, const endpoint& b) {
   return a.incarnation() <=> b.incarnation();
 }
 
-error with_fate(error cause, request_fate fate) noexcept {
-  cause.has_reached_no_handler = fate == request_fate::not_delivered;
+error with_delivery_status(error cause, delivery_status status) noexcept {
+  cause.has_reached_no_handler = status == delivery_status::not_delivered;
   return cause;
 }
 
@@ -77,7 +77,7 @@ tl::unexpected<error> refusal_of(tell_outcome outcome, const endpoint& to) {
 
 result<void> to_result(tell_outcome outcome, const endpoint& to) {
   if (outcome == tell_outcome::accepted) return {};
-  return fail(with_fate(refusal_of(outcome, to).value(), request_fate::not_delivered));
+  return fail(with_delivery_status(refusal_of(outcome, to).value(), delivery_status::not_delivered));
 }
 
 }  // namespace muster::actor_kernel

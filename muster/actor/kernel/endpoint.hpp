@@ -50,9 +50,9 @@ struct send_mode {
 };
 
 /// Whether the request of a failed ask may have reached a handler. If it was not delivered, it is safe to retry.
-enum class request_fate : std::uint8_t { unknown, not_delivered };
+enum class delivery_status : std::uint8_t { unknown, not_delivered };
 /// Marks the error as safe to retry if and only if the request was not delivered.
-[[nodiscard]] error with_fate(error cause, request_fate fate) noexcept;
+[[nodiscard]] error with_delivery_status(error cause, delivery_status status) noexcept;
 
 /// A function that passes a message to an endpoint. The endpoint must accept type M. The message may be moved from.
 template <typename M>

@@ -11,11 +11,11 @@ namespace muster::actor_kernel {
 
 handler_run::handler_run(cell& actor, const subject& work)
     : actor_{actor},
-      figures_{work.figures},
+      metrics_{work.metrics},
       deadline_{work.deadline},
       begun_at_{actor.shared_kernel()->instruments().clock()} {
   const duration wait_time = work.queued_at < begun_at_ ? begun_at_ - work.queued_at : duration{0};
-  if (figures_ != nullptr) figures_->handle_begun(wait_time);
+  if (metrics_ != nullptr) metrics_->handle_begun(wait_time);
   if (trace_here()) begin_span(work.type, wait_time);
 }
 
@@ -60,8 +60,8 @@ void handler_run::begin_span(const message_type& type, duration wait_time) {
   const instant now = std::max(actor_.shared_kernel()->instruments().clock(), begun_at_);
   const duration handler_time = now - std::exchange(begun_at_, instant_never);
   if (outcome == request_outcome::handled && now > deadline_) outcome = request_outcome::late;
-  if (figures_ != nullptr && outcome < request_outcome::expired) {
-    figures_->handle_finished(outcome, handler_time);
+  if (metrics_ != nullptr && outcome < request_outcome::expired) {
+    metrics_->handle_finished(outcome, handler_time);
     actor_.totals().handle_finished(handler_time);
   }
   if (span_) end_span(outcome, handler_time);

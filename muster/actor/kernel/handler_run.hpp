@@ -17,7 +17,7 @@ namespace muster::actor_kernel {
 
 class cell;
 struct message_type;
-struct work_figures;
+struct work_metrics;
 
 /// One run of a handler that has metrics or a trace. It feeds the metrics, and calls the `trace_hooks`. The handler's
 /// coroutines share it through their `work_context`, so it lasts until the last of them has ended. Only the actor's
@@ -27,7 +27,7 @@ class handler_run final : public boost::intrusive_ref_counter<handler_run, boost
  public:
   struct subject {
     const message_type& type;
-    work_figures* figures{nullptr};    ///< null if the run is traced but has no metrics
+    work_metrics* metrics{nullptr};    ///< null if the run is traced but has no metrics
     instant queued_at{instant_never};  ///< unset if the message arrived before the actor had metrics
     instant deadline{instant_never};
   };
@@ -52,7 +52,7 @@ class handler_run final : public boost::intrusive_ref_counter<handler_run, boost
   void call_hook(const Hook& hook) noexcept;
 
   cell& actor_;
-  work_figures* const figures_;
+  work_metrics* const metrics_;
   const instant deadline_;
   instant begun_at_;                    // `instant_never` once the run has finished
   std::unique_ptr<handler_span> span_;  // null unless there is a trace and a hook

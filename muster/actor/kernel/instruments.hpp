@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "muster/actor/kernel/overload_log.hpp"
-#include "muster/actor/kernel/work_figures.hpp"
+#include "muster/actor/kernel/work_metrics.hpp"
 #include "muster/actor/trace_hooks.hpp"
 
 namespace muster::actor_kernel {
@@ -12,7 +12,7 @@ namespace muster::actor_kernel {
 /// The metrics, trace hooks and overload log of an actor system; see docs/internals/adr/0043. Thread-safe.
 struct instruments {
   /// Records a rejected message. If the actor has no metrics, `receiver` is null and the log shows `path`.
-  void handle_refusal(work_figures* receiver, std::string_view path, request_outcome reason) {
+  void handle_refusal(work_metrics* receiver, std::string_view path, request_outcome reason) {
     if (receiver != nullptr) receiver->count(reason);
     if (reason == request_outcome::stopped) return;
     if (receiver == nullptr) return overloads.handle_refusal("actor", path, reason);
@@ -22,8 +22,8 @@ struct instruments {
   const std::function<instant()> clock;  ///< a fast, slightly imprecise clock for the metrics
   const trace_hooks hooks;
   overload_log overloads;
-  figure_table<work_figures> figures{};
-  figure_table<ask_figures> asks{};
+  metric_table<work_metrics> metrics{};
+  metric_table<ask_metrics> asks{};
 };
 
 }  // namespace muster::actor_kernel

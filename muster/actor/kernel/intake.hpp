@@ -16,10 +16,10 @@ namespace muster::actor_kernel {
 class intake {
  public:
   intake(cell& owner, const spawn_options& options, std::shared_ptr<handler_history> history,
-         work_figures* figures) noexcept
+         work_metrics* metrics) noexcept
       : owner_{owner},
         capacity_{options.mailbox.capacity},
-        meter_{figures},
+        meter_{metrics},
         admission_{options.sheds, std::move(history)} {}
 
   // --- from any thread ---

@@ -186,11 +186,11 @@ void kernel_state::begin_shutdown(std::optional<duration> timeout) {
   });
   if (!is_first) return;
   if (on_shutdown_) on_shutdown_();
-  auto settle_and_stop = [self = shared_from_this(), times] {
-    settle(self, times, placed_actors::left_out, [self, times] { self->stop_user_actors(times); });
+  auto drain_and_stop = [self = shared_from_this(), times] {
+    drain_work(self, times, placed_actors::left_out, [self, times] { self->stop_user_actors(times); });
   };
-  if (const auto cluster_route = route()) return cluster_route->begin_leave(std::move(settle_and_stop));
-  settle_and_stop();
+  if (const auto cluster_route = route()) return cluster_route->begin_leave(std::move(drain_and_stop));
+  drain_and_stop();
 }
 
 void kernel_state::stop_user_actors(const stop_schedule& times) {

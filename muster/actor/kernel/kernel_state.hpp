@@ -26,8 +26,8 @@
 #include "muster/actor/kernel/mount.hpp"
 #include "muster/actor/kernel/number_source.hpp"
 #include "muster/actor/kernel/owed_answers.hpp"
-#include "muster/actor/kernel/settling.hpp"
 #include "muster/actor/kernel/timer_queue.hpp"
+#include "muster/actor/kernel/work_drain.hpp"
 #include "muster/actor/remote.hpp"
 #include "muster/base/event.hpp"
 
@@ -112,16 +112,16 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   /// or visited twice.
   void for_each_actor(const std::function<void(cell&)>& visit) const;
 
-  // The following members are used by `settle`.
+  // The following members are used by `drain_work`.
   /// The actors below /user that have messages or may have coroutines, in the order of their incarnations.
   [[nodiscard]] std::vector<boost::intrusive_ptr<cell>> active_user_actors(placed_actors placed) const;
-  /// True while a graceful stop (`settle`) waits for accepted work to finish. Other nodes' new requests to paths below
-  /// /user are then rejected, so that they go to another instance of the service.
-  [[nodiscard]] bool is_settling() const noexcept { return settlers.load(std::memory_order_relaxed) != 0; }
+  /// True while a graceful stop (`drain_work`) waits for accepted work to finish. Other nodes' new requests to paths
+  /// below /user are then rejected, so that they go to another instance of the service.
+  [[nodiscard]] bool is_draining() const noexcept { return drainers.load(std::memory_order_relaxed) != 0; }
   /// Returns the deadlines of the shutdown in progress. If there is none, returns those of a shutdown that would start
   /// now.
   [[nodiscard]] stop_schedule stop_times(std::optional<duration> timeout = {}) const;
-  std::atomic<std::size_t> settlers{0};
+  std::atomic<std::size_t> drainers{0};
   actor_kernel::owed_answers owed_answers;
 
   /// Starts the shutdown and returns immediately. `timeout` (default: `options::shutdown_timeout`) limits the waits
@@ -143,7 +143,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
 
   enum class phase : std::uint8_t {
     running,
-    leaving,  ///< actors run until other nodes stop sending and the wait for accepted work (`settle`) has ended
+    leaving,  ///< actors run until other nodes stop sending and the wait for accepted work (`drain_work`) has ended
     stopping_user,
     finishing_sends,  ///< the user actors' last messages are on their way to other nodes
     stopping_system,

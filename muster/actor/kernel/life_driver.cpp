@@ -27,9 +27,9 @@ constexpr message_type stop_operation{"its stop", {}};
 
 void schedule_stall_check(cell& actor, const stop_schedule& times) {
   if (!actor.instance().has_open_coroutines()) return;
-  // Wait briefly even if the grace period (`patient_until`) is over. The ask that a coroutine awaits may soon fail by
+  // Wait briefly even if the grace period (`stall_deadline`) is over. The ask that a coroutine awaits may soon fail by
   // itself, because its target is stopping too.
-  const duration delay = std::max(times.patient_until - actor.now(), times.stall_time / 4);
+  const duration delay = std::max(times.stall_deadline - actor.now(), times.stall_time / 4);
   actor.instance().set_timer(delay, /*period=*/duration{0}, make_signal(lane::overtakes, [times](cell& checked) {
                                instance& current = checked.instance();
                                const bool has_stalled = current.has_open_coroutines() &&
@@ -43,12 +43,12 @@ void schedule_stall_check(cell& actor, const stop_schedule& times) {
 
 life_driver::life_driver(cell& owner, boost::intrusive_ptr<cell> parent, const supervision& on_failure,
                          std::string_view actor_type, std::shared_ptr<const lease> run_lease,
-                         std::unique_ptr<tenure> rules) noexcept
+                         std::unique_ptr<handoff_hooks> rules) noexcept
     : owner_{owner},
       parent_{std::move(parent)},
       parent_generation_{parent_ ? parent_->work().generation : 0},
       lease_{parent_ ? std::shared_ptr{parent_->life().lease_} : std::move(run_lease)},
-      tenure_{std::move(rules)},
+      handoff_hooks_{std::move(rules)},
       actor_type_{actor_type},
       supervisor_{on_failure} {}
 
@@ -144,7 +144,7 @@ void life_driver::resume_coroutines(const message_type*& operation) {
   current.used_coroutines()->resume_woken(operation,
                                           [this] { return cycle_.is_ending() || must_stop_now() || has_lost_lease(); });
   current.end_idle_retired();
-  if (tenure_) tenure_->handle_progress(owner_);
+  if (handoff_hooks_) handoff_hooks_->handle_progress(owner_);
   if (!current.has_open_coroutines()) apply(life_event::coroutines_end);
 }
 
@@ -152,7 +152,7 @@ bool life_driver::handle_failure(const message_type& operation, std::string_view
   instance& current = owner_.instance();
   const bool is_of_retired = cycle_.is_alive() && owner_.work().generation != current.generation();
   const bool restarts = cycle_.takes_messages() && !is_of_retired && cycle_.order == stop_order::none &&
-                        !(tenure_ && tenure_->winds_down()) && supervisor_.may_restart(owner_.now());
+                        !(handoff_hooks_ && handoff_hooks_->winds_down()) && supervisor_.may_restart(owner_.now());
   owner_.work().finish_run(request_outcome::exception);
   event line{severity::error, "actor_failed"};
   line.with("actor", owner_.address()).with("type", actor_type_).with("doing", operation.log_name).with("cause", cause);
@@ -182,29 +182,29 @@ bool life_driver::handle_failure(const message_type& operation, std::string_view
 // --- envelopes ---
 
 void life_driver::handle(std::unique_ptr<envelope> item) noexcept {
-  if ((!cycle_.takes_messages() || tenure_) && try_set_aside(item)) return;
+  if ((!cycle_.takes_messages() || handoff_hooks_) && try_set_aside(item)) return;
   const message_type* const type = item->type();
   if (type != nullptr) {
     owner_.intake().handle_left(*item);
     if (!owner_.intake().try_begin(*item)) return reset_work();
-    if (tenure_) tenure_->handle_begun(owner_);
+    if (handoff_hooks_) handoff_hooks_->handle_begun(owner_);
   }
   run_supervised(type != nullptr ? *type : signal_operation, [&] { item->deliver(owner_); });
 }
 
 bool life_driver::try_set_aside(std::unique_ptr<envelope>& item) noexcept {
   const bool is_stopping = cycle_.stage == life_stage::stopping;
-  auto verdict = tenure::verdict::hold;
+  auto verdict = handoff_hooks::verdict::hold;
   if (cycle_.is_alive()) {
     if (item->overtakes(owner_)) return false;
-    if (cycle_.takes_messages()) verdict = tenure_->judge(owner_, *item);
-    if (verdict == tenure::verdict::begin) return false;
+    if (cycle_.takes_messages()) verdict = handoff_hooks_->judge(owner_, *item);
+    if (verdict == handoff_hooks::verdict::begin) return false;
   } else if (item->type() == nullptr && (is_stopping || !item->waits_with_messages())) {
     return false;
   }
   if (cycle_.stage == life_stage::backing_off && item->type() != nullptr) has_postponed_messages_ = true;
   owner_.inbox_.hold(std::move(item));
-  if (verdict == tenure::verdict::release) owner_.inbox_.release(owner_.instance().used_coroutines());
+  if (verdict == handoff_hooks::verdict::release) owner_.inbox_.release(owner_.instance().used_coroutines());
   if (is_stopping ? !may_renew() : cycle_.order != stop_order::none) discard_held();
   return true;
 }
@@ -214,7 +214,7 @@ void life_driver::discard_held() noexcept {
     auto item = std::move(held);
     if (item->type() == nullptr) continue;  // drop internal signals without a dead letter
     owner_.intake().handle_left(*item);
-    if (tenure_ && !has_lost_lease()) tenure_->take_leftover(item);
+    if (handoff_hooks_ && !has_lost_lease()) handoff_hooks_->take_leftover(item);
     if (item) owner_.intake().reject_leftover(*item);
   }
 }
@@ -268,7 +268,7 @@ bool life_driver::try_end_backoff(std::uint64_t timer_number) noexcept {
 }
 
 bool life_driver::try_wind_up() noexcept {
-  if (!tenure_->winds_down() || cycle_.is_ending() || owner_.instance().has_open_coroutines()) return false;
+  if (!handoff_hooks_->winds_down() || cycle_.is_ending() || owner_.instance().has_open_coroutines()) return false;
   apply(life_event::halt);
   return true;
 }
@@ -276,7 +276,7 @@ bool life_driver::try_wind_up() noexcept {
 void life_driver::begin_stop() noexcept {
   apply(life_event::begin_stop);
   if (const std::size_t count = owner_.instance().clean_up()) report_lost_coroutines(count);
-  if (tenure_) tenure_->handle_progress(owner_);
+  if (handoff_hooks_) handoff_hooks_->handle_progress(owner_);
   if (backoff_timer_ != timer_key{}) owner_.shared_kernel()->timers().cancel(std::exchange(backoff_timer_, {}));
   if (!may_renew()) discard_held();
 }
@@ -288,7 +288,7 @@ void life_driver::report_lost_coroutines(std::size_t count) const noexcept {
   while (root->parent_) root = &root->parent_->life();
   // For singletons and entities, only count the destroyed coroutines, because thousands of entities may stop at once.
   // Their host logs the total.
-  if (root->tenure_) return root->tenure_->count_lost_coroutines(count);
+  if (root->handoff_hooks_) return root->handoff_hooks_->count_lost_coroutines(count);
   owner_.write(event{severity::warning, "coroutines_destroyed"}
                    .with("name", owner_.path())
                    .with("count", count)
@@ -298,7 +298,7 @@ void life_driver::report_lost_coroutines(std::size_t count) const noexcept {
 }
 
 bool life_driver::may_renew() const {
-  return tenure_ && !must_stop_now() && !has_lost_lease() && tenure_->renews(owner_);
+  return handoff_hooks_ && !must_stop_now() && !has_lost_lease() && handoff_hooks_->renews(owner_);
 }
 
 bool life_driver::try_end() noexcept {

@@ -5,11 +5,11 @@
 #include <string_view>
 
 #include "muster/actor/kernel/endpoint.hpp"
+#include "muster/actor/kernel/handoff_hooks.hpp"
 #include "muster/actor/kernel/lease.hpp"
 #include "muster/actor/kernel/life_cycle.hpp"
 #include "muster/actor/kernel/stop_schedule.hpp"
 #include "muster/actor/kernel/supervisor.hpp"
-#include "muster/actor/kernel/tenure.hpp"
 #include "muster/actor/kernel/timer_key.hpp"
 
 namespace muster::actor_kernel {
@@ -24,7 +24,7 @@ class life_driver {
   /// `parent`, `run_lease` and `rules` may be null. `actor_type` is for the log.
   life_driver(cell& owner, boost::intrusive_ptr<cell> parent, const supervision& on_failure,
               std::string_view actor_type, std::shared_ptr<const lease> run_lease,
-              std::unique_ptr<tenure> rules) noexcept;
+              std::unique_ptr<handoff_hooks> rules) noexcept;
   ~life_driver();
 
   // --- from any thread ---
@@ -32,7 +32,7 @@ class life_driver {
   /// Queues a request to stop. `now` takes effect after the current message, and `without_waiting` as soon as the actor
   /// would have to wait for a coroutine.
   void order_stop(stop_order order);
-  /// Stops the actor if, after `times.patient_until`, all its coroutines have stalled, as `stop_schedule` defines it.
+  /// Stops the actor if, after `times.stall_deadline`, all its coroutines have stalled, as `stop_schedule` defines it.
   void stop_when_stalled(const stop_schedule& times);
   /// Closes the mailbox because the actor system's shutdown has timed out. The actor stops as soon as it can run.
   void give_up();
@@ -69,7 +69,7 @@ class life_driver {
   bool call_on_drained() noexcept;
   /// Called when the mailbox is empty. Stops a singleton or entity that should stop once it is idle, and then returns
   /// true.
-  [[nodiscard]] bool stops_when_idle() noexcept { return tenure_ && try_wind_up(); }
+  [[nodiscard]] bool stops_when_idle() noexcept { return handoff_hooks_ && try_wind_up(); }
 
  private:
   void apply(life_event event) noexcept { cycle_ = cycle_.after(event); }
@@ -101,14 +101,14 @@ class life_driver {
   void prepare_next_instance(life_event event) noexcept;
   void begin_stop() noexcept;
   void report_lost_coroutines(std::size_t count) const noexcept;
-  /// Completes the stop. Returns false if a new instance takes over instead; see `tenure::renews`.
+  /// Completes the stop. Returns false if a new instance takes over instead; see `handoff_hooks::renews`.
   [[nodiscard]] bool try_end() noexcept;
 
   cell& owner_;
   const boost::intrusive_ptr<cell> parent_;
   const std::uint64_t parent_generation_;
   const std::shared_ptr<const lease> lease_;  // children share their parent's lease
-  const std::unique_ptr<tenure> tenure_;
+  const std::unique_ptr<handoff_hooks> handoff_hooks_;
   const std::string_view actor_type_;
   life_cycle cycle_;
   // Set for `stop_order::now`. The actor checks this flag between messages, so it stops without handling its queued

@@ -31,12 +31,13 @@ error error_of(dead_letter_reason reason, const endpoint& to, std::string_view t
   return to_result(tell_outcome::unreachable, to).error();
 }
 
-void fail_request(kernel_state& kernel, const request_record& request, const error& cause, request_fate fate) {
+void fail_request(kernel_state& kernel, const request_record& request, const error& cause, delivery_status status) {
   if (request.origin) {
     const actor_address asker{*request.origin, ask_path(request.ask), actor_incarnation{request.ask}};
-    return report_unanswered(kernel, asker, /*asked_path=*/{}, unanswered_reason::refused, with_fate(cause, fate));
+    return report_unanswered(kernel, asker, /*asked_path=*/{}, unanswered_reason::refused,
+                             with_delivery_status(cause, status));
   }
-  if (const auto ask = kernel.asks().find(request.ask)) ask->fail_with(cause, fate);
+  if (const auto ask = kernel.asks().find(request.ask)) ask->fail_with(cause, status);
 }
 
 void record_refusal(cell& receiver, request_outcome reason) {
@@ -47,7 +48,7 @@ void reject(kernel_state& kernel, endpoint& to, const envelope& item, dead_lette
   kernel.dead_letter_sink().publish(refs::any(&to), *item.type(), reason);
   // A remote asker needs no notice of an expired request, because its own timer has already fired.
   if (!item.request || (item.request->origin && reason == dead_letter_reason::expired)) return;
-  fail_request(kernel, *item.request, error_of(reason, to, item.type()->log_name), request_fate::not_delivered);
+  fail_request(kernel, *item.request, error_of(reason, to, item.type()->log_name), delivery_status::not_delivered);
 }
 
 }  // namespace muster::actor_kernel

@@ -18,7 +18,7 @@ namespace muster::actor_kernel {
                              std::string_view cause = {});
 
 /// Fails the request's ask, whether the asker is local or remote.
-void fail_request(kernel_state& kernel, const request_record& request, const error& cause, request_fate fate);
+void fail_request(kernel_state& kernel, const request_record& request, const error& cause, delivery_status status);
 
 /// Counts a message that this actor has rejected, and logs if the rejection begins an overload.
 void record_refusal(cell& receiver, request_outcome reason);

@@ -12,15 +12,15 @@ struct stop_schedule {
   stop_schedule(instant start, duration timeout) noexcept
       : total{timeout},
         stall_time{timeout / 10},
-        patient_until{deadline_after(start, 5 * stall_time)},
-        settled_by{deadline_after(start, 8 * stall_time)},
+        stall_deadline{deadline_after(start, 5 * stall_time)},
+        work_drained_by{deadline_after(start, 8 * stall_time)},
         drained_by{deadline_after(start, 9 * stall_time)} {}
 
   duration total;
   duration stall_time;
-  instant patient_until;  ///< when the stop gives up on work that has stalled
-  instant settled_by;     ///< when the actors are asked to stop, even if some are still busy
-  instant drained_by;     ///< when the remaining coroutines and queued messages are dropped
+  instant stall_deadline;   ///< when the stop gives up on work that has stalled
+  instant work_drained_by;  ///< when the actors are asked to stop, even if some are still busy
+  instant drained_by;       ///< when the remaining coroutines and queued messages are dropped
 };
 
 }  // namespace muster::actor_kernel

@@ -36,7 +36,7 @@ class work_state {
     waiters_.push_back(waiter);
   }
   /// True if this work has stalled (see `stop_schedule`), so that a graceful stop waits for it only until
-  /// `times.patient_until`. Always true if the work is a coroutine, because what that coroutine awaits is checked
+  /// `times.stall_deadline`. Always true if the work is a coroutine, because what that coroutine awaits is checked
   /// separately.
   [[nodiscard]] bool has_stalled(const stop_schedule& times, instant now) const noexcept {
     return is_coroutine || (!is_done_ && (sleeps_until > times.drained_by || asked_at <= now - times.stall_time));

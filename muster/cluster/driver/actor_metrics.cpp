@@ -10,29 +10,29 @@ namespace muster::cluster {
 namespace {
 
 using actor_kernel::executor_figures;
-using actor_kernel::work_figures;
+using actor_kernel::work_metrics;
 
-std::string kind_and_name(const auto* figures) {
-  return metric_label("kind", to_string(figures->kind)) + ',' + metric_label("name", figures->name);
+std::string kind_and_name(const auto* metrics) {
+  return metric_label("kind", to_string(metrics->kind)) + ',' + metric_label("name", metrics->name);
 }
 
 void write_outcomes(metrics_text& out, const auto& all, std::span<const std::string_view> names) {
-  for (const auto* const figures : all) {
+  for (const auto* const metrics : all) {
     for (std::size_t i = 0; i < names.size(); ++i) {
-      out.sample(kind_and_name(figures) + ',' + metric_label("outcome", names[i]), figures->outcome_count(i));
+      out.sample(kind_and_name(metrics) + ',' + metric_label("outcome", names[i]), metrics->outcome_count(i));
     }
   }
 }
 
-void write_requests(metrics_text& out, const std::vector<const work_figures*>& all) {
+void write_requests(metrics_text& out, const std::vector<const work_metrics*>& all) {
   out.begin("requests_total", "The messages for a service, a singleton or entities, by outcome.");
   write_outcomes(out, all, request_outcome_names);
   out.begin_histogram("request_wait_seconds", "How long requests have waited on this node.");
-  for (const work_figures* const figures : all) out.sample(kind_and_name(figures), figures->wait_time());
+  for (const work_metrics* const metrics : all) out.sample(kind_and_name(metrics), metrics->wait_time());
   out.begin_histogram("request_handler_seconds", "How long the handlers of requests have taken.");
-  for (const work_figures* const figures : all) out.sample(kind_and_name(figures), figures->handler_time());
+  for (const work_metrics* const metrics : all) out.sample(kind_and_name(metrics), metrics->handler_time());
   out.begin("queued_requests", "The requests that are in mailboxes now.");
-  for (const work_figures* const figures : all) out.sample(kind_and_name(figures), figures->queued_count());
+  for (const work_metrics* const metrics : all) out.sample(kind_and_name(metrics), metrics->queued_count());
 }
 
 void write_threads(metrics_text& out, const executor_figures& threads) {
@@ -65,7 +65,7 @@ void write_threads(metrics_text& out, const executor_figures& threads) {
 }  // namespace
 
 void write_actor_metrics(metrics_text& out, actor_kernel::kernel_state& kernel) {
-  write_requests(out, kernel.instruments().figures.all());
+  write_requests(out, kernel.instruments().metrics.all());
   out.begin("asks_total", "The asks that this node has made, by outcome.");
   write_outcomes(out, kernel.instruments().asks.all(), actor_kernel::ask_outcome_names);
   // A node's handle may outlive the actor system and its executor, so report zeros once the system has stopped.

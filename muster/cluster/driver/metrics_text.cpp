@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "muster/actor/kernel/work_figures.hpp"
+#include "muster/actor/kernel/work_metrics.hpp"
 #include "muster/base/control_characters.hpp"
 
 namespace muster::cluster {

@@ -10,7 +10,7 @@
 
 #include "muster/actor/kernel/guarded.hpp"
 #include "muster/actor/kernel/kernel_state.hpp"
-#include "muster/actor/kernel/settling.hpp"
+#include "muster/actor/kernel/work_drain.hpp"
 #include "muster/cluster/guests/gateway.hpp"
 #include "muster/cluster/identity.hpp"
 #include "muster/cluster/join_guard.hpp"
@@ -35,10 +35,10 @@ node_actor::node_actor(std::reference_wrapper<actor_system> system, std::shared_
       random_{std::move(parts.random)},
       core_{std::move(parts.core)},
       arbiter_{std::move(parts.arbiter)},
-      tenant_group_{*core_, system_.kernel()->executor(), std::move(parts.arbitration),
-                    [shared_state = state_](const std::string& path) {
-                      (void)shared_state->inbox.tell(node_input::lease_requested{path});
-                    }},
+      lease_controller_{*core_, system_.kernel()->executor(), std::move(parts.arbitration),
+                        [shared_state = state_](const std::string& path) {
+                          (void)shared_state->inbox.tell(node_input::lease_requested{path});
+                        }},
       exchange_{
           system_,
           state_,
@@ -86,7 +86,7 @@ void node_actor::handle(context& self, node_input::adopt_listeners&) {
   poll_core(self);
   for (auto& subscriber : std::exchange(inherited_.subscribers, {})) subscribe(self, subscriber);
   for (auto& observer : std::exchange(inherited_.observers, {})) add_observer(self, observer, /*is_inherited=*/true);
-  for (auto& tenant : std::exchange(inherited_.tenants, {})) tenant_group_.add(std::move(tenant));
+  for (auto& lease_holder : std::exchange(inherited_.lease_holders, {})) lease_controller_.add(std::move(lease_holder));
 }
 
 void node_actor::receive(context& self, node_message message) {
@@ -106,7 +106,7 @@ void node_actor::receive(context& self, node_message message) {
 }
 
 void node_actor::on_stop(context& self) {
-  tenant_group_.end();
+  lease_controller_.end();
   finish_drain(self);
   exchange_.links().tick();
   if (state_->is_shutting_down) {
@@ -124,7 +124,7 @@ void node_actor::on_stop(context& self) {
   // Keep all listeners for the next join, including those in `inherited_` that this node has not adopted yet.
   std::ranges::move(observers_, std::back_inserter(inherited_.observers));
   std::ranges::move(subscribers_, std::back_inserter(inherited_.subscribers));
-  std::ranges::copy(tenant_group_.tenants(), std::back_inserter(inherited_.tenants));
+  std::ranges::copy(lease_controller_.lease_holders(), std::back_inserter(inherited_.lease_holders));
   state_->listeners.with([&](node_listeners& listeners) { listeners = std::move(inherited_); });
   stop_transport(self);
 }
@@ -150,7 +150,7 @@ void node_actor::handle_urgent(context& self) {
   }
   if (is_due) handle_timer(self);
   poll_core(self);
-  tenant_group_.renew_lease();
+  lease_controller_.renew_lease();
 }
 
 void node_actor::handle(context& self, const node_input::membership_received& input) {
@@ -166,7 +166,7 @@ void node_actor::handle(context& self, const node_input::connection_accepted& in
 void node_actor::handle(context& self, const node_input::connection_failed& input) {
   exchange_.links().handle_connection_lost(input.address);
   if (input.was_refused) {
-    tenant_group_.handle_connection_refused(input.address);
+    lease_controller_.handle_connection_refused(input.address);
     core_->handle_connection_refused(input.address, self.now());
   } else {
     core_->handle_connection_lost(input.address, self.now());
@@ -176,7 +176,7 @@ void node_actor::handle(context& self, const node_input::connection_failed& inpu
 // --- inputs ---
 
 void node_actor::handle(context&, node_input::wake_up&) {
-  tenant_group_.set_holds_readiness(state_->readiness->awaits(readiness::need::program));
+  lease_controller_.set_holds_readiness(state_->readiness->awaits(readiness::need::program));
 }
 
 void node_actor::handle(context& self, node_input::frame_received& input) {
@@ -208,7 +208,7 @@ void node_actor::handle(context& self, node_input::about_guests& input) {
 
 void node_actor::handle(context& self, node_input::finish_sending& input) {
   const duration quiet = core_->settings().drain_quiet;
-  if (state_->is_shutting_down && quiet < system_.kernel()->stop_times().settled_by - self.now()) {
+  if (state_->is_shutting_down && quiet < system_.kernel()->stop_times().work_drained_by - self.now()) {
     exchange_.links().tick();  // report earlier messages to the core now, so that they do not count as late
     if (core_->try_listen_for_late_senders(self.now())) return void(self.after(quiet, std::move(input)));
   }
@@ -284,36 +284,36 @@ void node_actor::handle(context& self, node_input::gossip_interval& input) {
   core_->set_gossip_interval(input.interval, self.now());
 }
 
-void node_actor::handle(context& self, node_input::add_tenant& input) {
+void node_actor::handle(context& self, node_input::add_lease_holder& input) {
   poll_core(self);
-  tenant_group_.add(std::move(input.tenant));
+  lease_controller_.add(std::move(input.lease_holder));
 }
 
 void node_actor::handle(context& self, const node_input::lease_requested& input) {
   poll_core(self);
-  tenant_group_.handle_lease_request(input.tenant_path);
+  lease_controller_.handle_lease_request(input.lease_holder_path);
 }
 
 void node_actor::handle(context& self, const node_input::arbiter_answered& input) {
   poll_core(self);
-  tenant_group_.handle_answer(input.answer);
-  if (tenant_group_.has_read_roster()) state_->readiness->meet(readiness::need::arbiter);
+  lease_controller_.handle_answer(input.answer);
+  if (lease_controller_.has_read_roster()) state_->readiness->meet(readiness::need::arbiter);
 }
 
 void node_actor::handle(context& self, node_input::drain& input) {
   drain_callbacks_.push_back(std::move(input.on_done));
-  if (tenant_group_.delays_leave()) {
-    tenant_group_.hand_over([self_ref = self.self()] { self_ref.tell(node_input::handed_over{}); });
+  if (lease_controller_.delays_leave()) {
+    lease_controller_.hand_over([self_ref = self.self()] { self_ref.tell(node_input::handed_over{}); });
   } else {
     handle(self, node_input::handed_over{});
   }
-  // Notify the gateway last, because the tenants (the actors that run singletons and entities) must learn of the leave
-  // before the guests react to it.
+  // Notify the gateway last, because the lease holders (the actors that run singletons and entities) must learn of the
+  // leave before the guests react to it.
   state_->gateway->handle_leaving();
 }
 
 void node_actor::handle(context& self, const node_input::handed_over&) {
-  tenant_group_.end();
+  lease_controller_.end();
   exchange_.links().tick();  // report the latest traffic to the core first
   core_->handle_drain(self.now(), state_->gateway->has_callers());
   exchange_.paths().handle_leaving();
@@ -328,15 +328,15 @@ void node_actor::handle(context& self, node_input::leave& input) {
   }
   if (input.when_left) leave_callbacks_.push_back(std::move(input.when_left));
   node_input::drain drain{[kernel = system_.kernel(), times = system_.kernel()->stop_times(), state = state_] {
-    actor_kernel::settle(kernel, times, actor_kernel::placed_actors::left_out, [state] {
+    actor_kernel::drain_work(kernel, times, actor_kernel::placed_actors::left_out, [state] {
       state->inbox.tell_with_callback<node_input::finish_sending>(
-          [state] { (void)state->inbox.tell(node_input::settled{}); });
+          [state] { (void)state->inbox.tell(node_input::work_drained{}); });
     });
   }};
   handle(self, drain);
 }
 
-void node_actor::handle(context& self, node_input::settled&) { core_->handle_leave(self.now()); }
+void node_actor::handle(context& self, node_input::work_drained&) { core_->handle_leave(self.now()); }
 
 void node_actor::handle(context& self, node_input::core_ended&) {
   stop_transport(self);
@@ -356,7 +356,7 @@ void node_actor::handle_timer(context& self) {
 // --- effects ---
 
 void node_actor::poll_core(context& self) {
-  if (awaits_release_ && !tenant_group_.is_releasing()) finish_drain(self);
+  if (awaits_release_ && !lease_controller_.is_releasing()) finish_drain(self);
   while (true) {
     ready effects = core_->poll_ready(self.now());
     if (effects.empty()) break;
@@ -373,7 +373,7 @@ void node_actor::poll_core(context& self) {
 }
 
 void node_actor::poll_arbitration(context& self) {
-  auto effects = tenant_group_.poll_arbitration();
+  auto effects = lease_controller_.poll_arbitration();
   for (const event& entry : effects.log) self.write(entry);
   if (!effects.call) return;
   arbiter_->call(*std::move(effects.call), [self_ref = self.self()](result<arbiter::record> answer) {
@@ -389,7 +389,7 @@ void node_actor::apply_effects(context& self, ready effects) {
     members_ = core_->members();
     exchange_.links().handle_members(*members_);
   }
-  tenant_group_.handle_effects(effects);
+  lease_controller_.handle_effects(effects);
   for (const member_event& event : effects.events) {
     // The transport must know a new member's name before anything is sent to it.
     if (event.kind == member_event_kind::up) {
@@ -412,7 +412,7 @@ void node_actor::apply_effects(context& self, ready effects) {
   publish(self, effects);
   state_->gateway->handle_effects(*core_, effects);
   if (!effects.is_drain_over) return;
-  awaits_release_ = tenant_group_.is_releasing();
+  awaits_release_ = lease_controller_.is_releasing();
   if (!awaits_release_) finish_drain(self);
 }
 
@@ -446,7 +446,7 @@ void node_actor::publish(context& self, ready& effects) {
     }
   }
   for (const member_event& event : effects.events) {
-    // Fail the pending asks to this member. `link_keeper` has already marked it as unreachable or removed it, so an
+    // Fail the pending asks to this member. `link_driver` has already marked it as unreachable or removed it, so an
     // actor that asks again gets an error at once.
     if (event.kind != member_event_kind::up && event.kind != member_event_kind::reachable) {
       system_.kernel()->handle_unreachable(event.node);
@@ -505,7 +505,7 @@ void node_actor::add_observer(context& self, const std::shared_ptr<registration_
 }
 
 void node_actor::report_lost(const lost_message& message) const {
-  if (!tenant_group_.handle_lost(message)) cluster::report_lost(system_, message);
+  if (!lease_controller_.handle_lost(message)) cluster::report_lost(system_, message);
 }
 
 void node_actor::report_dropped_frames(context& self) {
@@ -522,7 +522,7 @@ void node_actor::report_dropped_frames(context& self) {
 
 void node_actor::arm_timer(context& self) {
   const instant deadline =
-      std::min({core_->next_deadline(), tenant_group_.next_deadline(), exchange_.links().next_deadline()});
+      std::min({core_->next_deadline(), lease_controller_.next_deadline(), exchange_.links().next_deadline()});
   if (deadline == timer_deadline_) return;
   if (timer_deadline_ != instant_never) self.cancel(timer_);
   timer_deadline_ = deadline;

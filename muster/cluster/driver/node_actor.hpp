@@ -13,7 +13,7 @@
 #include "muster/actor/actor_system.hpp"
 #include "muster/base/prng.hpp"
 #include "muster/cluster/core/node_core.hpp"
-#include "muster/cluster/lease/tenant_group.hpp"
+#include "muster/cluster/lease/lease_controller.hpp"
 #include "muster/cluster/messaging/arrivals.hpp"
 #include "muster/cluster/messaging/exchange.hpp"
 #include "muster/cluster/messaging/node_messages.hpp"
@@ -68,13 +68,13 @@ class node_actor final : public actor<node_message>, private registrations {
   void handle(context& self, node_input::inspect& input);
   void handle(context& self, node_input::subscription& input);
   void handle(context& self, node_input::gossip_interval& input);
-  void handle(context& self, node_input::add_tenant& input);
+  void handle(context& self, node_input::add_lease_holder& input);
   void handle(context& self, const node_input::lease_requested& input);
   void handle(context& self, const node_input::arbiter_answered& input);
   void handle(context& self, node_input::drain& input);
   void handle(context& self, const node_input::handed_over& input);
   void handle(context& self, node_input::leave& input);
-  void handle(context& self, node_input::settled& input);
+  void handle(context& self, node_input::work_drained& input);
   void handle(context& self, node_input::adopt_listeners& input);
   void handle(context& self, node_input::core_ended& input);
   void handle(context& self, node_input::tick& input);
@@ -135,7 +135,7 @@ class node_actor final : public actor<node_message>, private registrations {
   const std::unique_ptr<prng> random_;
   const std::unique_ptr<node_core> core_;
   const std::shared_ptr<arbiter::port> arbiter_;  // may be null
-  tenant_group tenant_group_;                     // the actors that run singletons and entities
+  lease_controller lease_controller_;             // the actors that run singletons and entities
   exchange exchange_;
   join_guard* join_guard_{state_->join_guard.get()};  // null once the node has joined
   std::string logged_join_obstacle_;

@@ -33,22 +33,22 @@ void write_certificate(metrics_text& out, const certificate_status& status) {
       .sample(R"(kind="unusable")", status.is_usable() ? 0U : 1U);
 }
 
-void write_tenants(metrics_text& out, std::vector<tenant_figures> tenants) {
-  std::erase_if(tenants, [](const tenant_figures& tenant) { return tenant.name.empty(); });
-  const auto labels = [](const tenant_figures& tenant) {
-    return metric_label("kind", tenant.kind) + ',' + metric_label("name", tenant.name);
+void write_lease_holders(metrics_text& out, std::vector<lease_holder_metrics> lease_holders) {
+  std::erase_if(lease_holders, [](const lease_holder_metrics& lease_holder) { return lease_holder.name.empty(); });
+  const auto labels = [](const lease_holder_metrics& lease_holder) {
+    return metric_label("kind", lease_holder.kind) + ',' + metric_label("name", lease_holder.name);
   };
   out.begin("hosted_actors", "The singletons and entities that run on this node.");
-  for (const auto& tenant : tenants) out.sample(labels(tenant), tenant.actors);
+  for (const auto& lease_holder : lease_holders) out.sample(labels(lease_holder), lease_holder.actors);
   out.begin("waiting_messages", "The messages for singletons and entities that wait on this node.");
-  for (const auto& tenant : tenants) out.sample(labels(tenant), tenant.waiting_messages);
+  for (const auto& lease_holder : lease_holders) out.sample(labels(lease_holder), lease_holder.waiting_messages);
   out.begin("moves_total", "How often a singleton, or one slot of entities, has come to this node or left it.");
-  for (const auto& tenant : tenants) {
-    out.sample(labels(tenant) + R"(,direction="in")", tenant.slots_gained);
-    out.sample(labels(tenant) + R"(,direction="out")", tenant.slots_lost);
+  for (const auto& lease_holder : lease_holders) {
+    out.sample(labels(lease_holder) + R"(,direction="in")", lease_holder.slots_gained);
+    out.sample(labels(lease_holder) + R"(,direction="out")", lease_holder.slots_lost);
   }
   out.begin("destroyed_coroutines_total", "The coroutines of singletons and entities that a handoff has destroyed.");
-  for (const auto& tenant : tenants) out.sample(labels(tenant), tenant.destroyed_coroutines);
+  for (const auto& lease_holder : lease_holders) out.sample(labels(lease_holder), lease_holder.destroyed_coroutines);
 }
 
 }  // namespace
@@ -60,7 +60,7 @@ std::string node::metrics() const {
   if (current->join_guard && current->join_guard->uses_tls()) {
     write_certificate(out, current->join_guard->own_certificate());
   }
-  const auto guests = current->gateway ? current->gateway->figures() : guests::gateway_figures{};
+  const auto guests = current->gateway ? current->gateway->metrics() : guests::gateway_metrics{};
   out.begin("guests", "The guests that are connected to this member.").sample({}, guests.connected);
   out.begin("guests_max", "How many guests may be connected to this member.").sample({}, guests.limit);
   out.begin("guests_refused_total", "How often this member has refused a guest.").sample({}, guests.refused);
@@ -92,11 +92,11 @@ std::string node::metrics() const {
       .sample(R"(direction="out")", outgoing_bytes)
       .sample(R"(direction="in")", current->inbox.mailbox_bytes());
 
-  std::vector<tenant_figures> tenants;
-  for (const auto& source : figure_sources_.with([](const auto& sources) { return sources; })) {
-    tenants.push_back(source());
+  std::vector<lease_holder_metrics> lease_holders;
+  for (const auto& source : metric_sources_.with([](const auto& sources) { return sources; })) {
+    lease_holders.push_back(source());
   }
-  write_tenants(out, std::move(tenants));
+  write_lease_holders(out, std::move(lease_holders));
   if (const auto kernel = current->kernel.lock()) write_actor_metrics(out, *kernel);
   return out.take();
 }

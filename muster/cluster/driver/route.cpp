@@ -12,7 +12,7 @@
 #include "muster/cluster/node_names.hpp"
 #include "muster/cluster/wire/frame.hpp"
 #include "muster/cluster/wire/link_notices.hpp"
-#include "muster/cluster/wire/request_heading.hpp"
+#include "muster/cluster/wire/request_header.hpp"
 
 namespace muster::cluster {
 namespace {
@@ -28,7 +28,7 @@ result<void> check_for_old_peer(const node_state& state, const peer_link& link,
       fmt::format("the member '{}' runs a release before 0.6.0, which does not support guests; upgrade that member",
                   link.settings().peer.name)};
   if (request != nullptr) {
-    fail_request(*state.kernel.lock(), *request, cause, actor_kernel::request_fate::not_delivered);
+    fail_request(*state.kernel.lock(), *request, cause, actor_kernel::delivery_status::not_delivered);
   }
   return fail(cause);
 }
@@ -79,14 +79,14 @@ result<void> route::tell(const actor_address& to, const outbound_message& messag
                     : to.path.starts_with(actor_kernel::ask_path_prefix) ? role::answer
                                                                          : role::plain;
   const links::ordering order{kind, actor_kernel::cell::running_here().value()};
-  const links::heading heading{to.path, to.incarnation.value(), name};
+  const links::message_header header{to.path, to.incarnation.value(), name};
   const auto* const request = message.request();
   // An answer carries no trace, because the asker continues with its own trace.
   const bytes record = encode_record(request, kind == role::answer ? nullptr : message.trace(),
                                      request != nullptr ? link->settings().clock.now() : instant{});
   auto outcome = name == actor_kernel::unanswered_name
-                     ? link->send_notice(heading, content, order)
-                     : link->send({heading, content, message.has_credit(), record, buffer}, order);
+                     ? link->send_notice(header, content, order)
+                     : link->send({header, content, message.has_credit(), record, buffer}, order);
   if (outcome == peer_link::outcome::old_peer) {
     outcome = old_route::send(*state_, link, to, name, {content.begin(), content.end()});
   }

@@ -55,7 +55,7 @@ void gateway::stop() {
   const auto ways = shared_.with([](shared& locked) { return std::exchange(locked.running, nullptr); });
   if (!ways) return;
   ways->dismiss_all("the member has left its cluster");
-  if (const auto keeper = ways->links()->inbox.close()) system_.stop(keeper);
+  if (const auto link_actor = ways->links()->inbox.close()) system_.stop(link_actor);
 }
 
 void gateway::close() {
@@ -113,7 +113,7 @@ bool gateway::has_callers() const {
   return ways && ways->links()->links.with([](const auto& links) { return !links.empty(); });
 }
 
-gateway_figures gateway::figures() const {
+gateway_metrics gateway::metrics() const {
   const auto ways = running();
   if (!ways) return {.limit = options_.guests_max};
   return {ways->line_count(), options_.guests_max, ways->refusal_count(), ways->backlog_bytes()};

@@ -11,7 +11,7 @@ namespace muster::cluster::guests {
 
 class relay;
 
-struct gateway_figures {
+struct gateway_metrics {
   std::size_t connected{0};
   std::size_t limit{0};
   std::uint64_t refused{0};
@@ -41,7 +41,7 @@ class gateway {
 
   /// Whether this member has a link to any guest, directly or through another gateway.
   [[nodiscard]] bool has_callers() const;
-  [[nodiscard]] gateway_figures figures() const;
+  [[nodiscard]] gateway_metrics metrics() const;
 
  private:
   struct shared {

@@ -5,13 +5,13 @@
 #include <utility>
 
 #include "muster/actor/kernel/kernel_state.hpp"
-#include "muster/actor/kernel/settling.hpp"
+#include "muster/actor/kernel/work_drain.hpp"
 #include "muster/base/overloaded.hpp"
 #include "muster/base/prng.hpp"
+#include "muster/cluster/guests/gateway_selector.hpp"
 #include "muster/cluster/guests/guest_listeners.hpp"
 #include "muster/cluster/guests/line_reader.hpp"
 #include "muster/cluster/guests/tunnel_actor.hpp"
-#include "muster/cluster/guests/visits.hpp"
 #include "muster/cluster/wire/path_messages.hpp"
 #include "muster/membership/bounds.hpp"
 #include "muster/membership/member.hpp"
@@ -30,7 +30,7 @@ class guest_actor final : public tunnel_actor {
 
   void on_stop(context& self) override {
     tunnel_actor::on_stop(self);
-    if (const welcomed* const visit = visits_.current()) {
+    if (const welcomed* const visit = selector_.current()) {
       contacted_.erase(visit->gateway.name);
       for (const std::string& member : contacted_) write(visit->line, signal_kind::bye, member);
       // Send `bye` to the gateway last, because that ends the session through which the other members are notified.
@@ -55,7 +55,7 @@ class guest_actor final : public tunnel_actor {
     std::visit(
         overloaded{[&](node_input::about_guests& about) { handle(self, about.content); },
                    [&](node_input::subscription& request) { show(request); },
-                   [&](node_input::add_tenant& request) { show(request); },
+                   [&](node_input::add_lease_holder& request) { show(request); },
                    [&](node_input::run_callback& request) { show(request); },
                    [&](node_input::drain& request) { request.on_done(); },
                    [&](node_input::finish_sending& request) { finish_sending(self, std::move(request.on_done)); },
@@ -64,13 +64,13 @@ class guest_actor final : public tunnel_actor {
                        exchange_.links().finish_sending(std::move(on_done));
                    },
                    [&](node_input::leave& request) { leave(std::move(request.when_left)); },
-                   [&](node_input::settled&) { self.stop(); }, [](auto&) {}},
+                   [&](node_input::work_drained&) { self.stop(); }, [](auto&) {}},
         message);
   }
 
   void handle(context& self, any_input& content) {
-    std::visit(overloaded{[&](welcomed& answer) { visits_.handle_welcome(answer, self.now()); },
-                          [&](line_failed& failure) { visits_.handle_failure(failure, self.now()); },
+    std::visit(overloaded{[&](welcomed& answer) { selector_.handle_welcome(answer, self.now()); },
+                          [&](line_failed& failure) { selector_.handle_failure(failure, self.now()); },
                           [&](sought& question) { (void)send_frame(question.member, {}); },
                           [&](key_wanted& wanted) { view_.follow(wanted.key); },
                           [&](keys_wanted& wanted) { view_.list_keys(std::move(wanted)); }, [](auto&) {}},
@@ -78,7 +78,7 @@ class guest_actor final : public tunnel_actor {
   }
 
   void handle_notice(context& self, const actor_node& peer, notice& received) override {
-    if (received.visit != visits_.number()) return;
+    if (received.visit != selector_.number()) return;
     std::visit(overloaded{[&](member_list& members) {
                             view_.handle(peer.name, std::move(members));
                             apply_view(self);
@@ -88,7 +88,7 @@ class guest_actor final : public tunnel_actor {
   }
 
   void handle_lost_notice(const actor_node& peer) override {
-    const welcomed* const visit = visits_.current();
+    const welcomed* const visit = selector_.current();
     if (visit != nullptr && visit->gateway == peer) reader_->handle_connection_lost(visit->line);
   }
 
@@ -102,9 +102,9 @@ class guest_actor final : public tunnel_actor {
   void leave(std::function<void()> when_left) {
     leave_callbacks_.push_back(std::move(when_left));
     const auto& kernel = system_.kernel();
-    actor_kernel::settle(kernel, kernel->stop_times(), actor_kernel::placed_actors::left_out, [state = state_] {
+    actor_kernel::drain_work(kernel, kernel->stop_times(), actor_kernel::placed_actors::left_out, [state = state_] {
       state->inbox.tell_with_callback<node_input::finish_sending>(
-          [state] { state->inbox.tell(node_input::settled{}); });
+          [state] { state->inbox.tell(node_input::work_drained{}); });
     });
   }
 
@@ -118,8 +118,8 @@ class guest_actor final : public tunnel_actor {
   // --- effects ---
 
   instant advance(context& self) override {
-    if (reader_->take_traffic()) visits_.handle_traffic(self.now());
-    const visits::effects effects = visits_.poll_effects(self.now());
+    if (reader_->take_traffic()) selector_.handle_traffic(self.now());
+    const gateway_selector::effects effects = selector_.poll_effects(self.now());
     for (const std::string& line : effects.disconnects) over_->disconnect(line);
     for (const auto& [line, kind] : effects.calls) write(line, kind);
     if (effects.has_lost_cluster) view_.handle_lost_cluster();
@@ -130,7 +130,7 @@ class guest_actor final : public tunnel_actor {
     if (effects.reminds_members) {
       for (const std::string& member : contacted_) (void)send_frame(member, {});
     }
-    if (std::string obstacle = visits_.obstacle(self.now()); obstacle != view_.snapshot().why_no_gateway) {
+    if (std::string obstacle = selector_.obstacle(self.now()); obstacle != view_.snapshot().why_no_gateway) {
       self.write(obstacle.empty() ? event{severity::warning, "gateway_found"}
                                         .with("node", self_.name)
                                         .with("message", "this guest has reached a gateway; no action is needed")
@@ -143,7 +143,7 @@ class guest_actor final : public tunnel_actor {
       view_.set_obstacle(std::move(obstacle));
     }
     apply_view(self);
-    return visits_.next_deadline();
+    return selector_.next_deadline();
   }
 
   void apply_view(context& self) {
@@ -156,7 +156,7 @@ class guest_actor final : public tunnel_actor {
       usable_.erase(node);
       forget(node);
     }
-    const welcomed* const visit = visits_.current();
+    const welcomed* const visit = selector_.current();
     if (visit == nullptr) return;
     for (const request& asked : effects.requests) {
       if (!send_notice(visit->gateway.name, visit->visit, asked)) return handle_lost_notice(visit->gateway);
@@ -165,7 +165,7 @@ class guest_actor final : public tunnel_actor {
 
   /// Creates a link to each member. The gateway gets its link even before it has sent the member list.
   void update_links(context& self) {
-    const welcomed* const visit = visits_.current();
+    const welcomed* const visit = selector_.current();
     member_snapshot peers;
     peers.self = self_;
     if (visit != nullptr) peers.members.push_back({visit->gateway, visit->gateway.name, /*meta=*/{}});
@@ -189,21 +189,21 @@ class guest_actor final : public tunnel_actor {
   }
 
   send_outcome send_frame(const std::string& peer, byte_view frame) override {
-    const welcomed* const visit = visits_.current();
+    const welcomed* const visit = selector_.current();
     if (visit == nullptr) return send_outcome::refused;
     contacted_.insert(peer);
     return write(visit->line, signal_kind::to_member, peer, frame);
   }
 
   send_outcome write(const std::string& line, signal_kind kind, std::string_view member = {}, byte_view body = {}) {
-    const signal content{kind, visits_.number(), self_.name, self_.incarnation.value(), member, body};
+    const signal content{kind, selector_.number(), self_.name, self_.incarnation.value(), member, body};
     return over_->send(line, channel::actors, encode_signal(cluster_key_, self_, content));
   }
 
   const std::shared_ptr<transport> over_;
   const std::shared_ptr<line_reader> reader_;
   const std::uint64_t cluster_key_{cluster_key(options_.cluster)};
-  visits visits_{options_.seeds, system_.now()};
+  gateway_selector selector_{options_.seeds, system_.now()};
   guest_view view_{self_};
   guest_listeners listeners_{*state_, view_};
   std::set<std::string> contacted_;  // the members that know of this guest

@@ -15,9 +15,9 @@ void guest_listeners::handle(const node_input::subscription& input) {
   input.subscriber.tell(member_news{members(), {}});
 }
 
-void guest_listeners::handle(const node_input::add_tenant& input) {
-  listeners_.tenants.push_back(input.tenant);
-  notify_tenants(/*leave_guard=*/nullptr);
+void guest_listeners::handle(const node_input::add_lease_holder& input) {
+  listeners_.lease_holders.push_back(input.lease_holder);
+  notify_lease_holders(/*leave_guard=*/nullptr);
 }
 
 void guest_listeners::handle(const node_input::run_callback& input) {
@@ -25,9 +25,9 @@ void guest_listeners::handle(const node_input::run_callback& input) {
 }
 
 void guest_listeners::handle_unhandled(const actor_address& receiver) const {
-  const auto sender = std::ranges::find(listeners_.tenants, receiver.path, &any_ref::path);
-  if (sender == listeners_.tenants.end()) return;
-  if (const auto tenant = sender->as<tenant_absent>()) tenant->tell({receiver.node});
+  const auto sender = std::ranges::find(listeners_.lease_holders, receiver.path, &any_ref::path);
+  if (sender == listeners_.lease_holders.end()) return;
+  if (const auto lease_holder = sender->as<lease_holder_absent>()) lease_holder->tell({receiver.node});
 }
 
 void guest_listeners::publish(const guest_view::effects& effects) {
@@ -35,7 +35,7 @@ void guest_listeners::publish(const guest_view::effects& effects) {
     const auto current = std::make_shared<const member_snapshot>(view_.snapshot());
     state_.members.with([&](auto& snapshot) { snapshot = current; });
     for (const auto& subscriber : listeners_.subscribers) subscriber.tell(member_news{current, effects.events});
-    notify_tenants(/*leave_guard=*/nullptr);
+    notify_lease_holders(/*leave_guard=*/nullptr);
   }
   if (effects.news.empty()) return;
   // Iterate over a copy, because an observer may remove itself during the call.
@@ -44,16 +44,16 @@ void guest_listeners::publish(const guest_view::effects& effects) {
 }
 
 void guest_listeners::hand_over(std::function<void()> on_done) {
-  notify_tenants(std::make_shared<pending_callback>(std::move(on_done)));
+  notify_lease_holders(std::make_shared<pending_callback>(std::move(on_done)));
 }
 
 std::shared_ptr<const member_snapshot> guest_listeners::members() const {
   return state_.members.with([](const auto& snapshot) { return snapshot; });
 }
 
-void guest_listeners::notify_tenants(const std::shared_ptr<void>& leave_guard) const {
-  for (const auto& tenant : listeners_.tenants)
-    tenant.tell({members(), /*silenced=*/{}, /*lease=*/nullptr, leave_guard});
+void guest_listeners::notify_lease_holders(const std::shared_ptr<void>& leave_guard) const {
+  for (const auto& lease_holder : listeners_.lease_holders)
+    lease_holder.tell({members(), /*silenced=*/{}, /*lease=*/nullptr, leave_guard});
 }
 
 void guest_listeners::call_user_code(std::string_view doing, const std::function<void()>& function) const noexcept {

@@ -9,8 +9,8 @@
 
 namespace muster::cluster::guests {
 
-/// Publishes a `guest_view` to the subscribers, observers and tenants in the guest's process, as `node_actor` does on a
-/// member. Only the guest's actor uses it.
+/// Publishes a `guest_view` to the subscribers, observers and lease holders in the guest's process, as `node_actor`
+/// does on a member. Only the guest's actor uses it.
 class guest_listeners final : private registrations {
  public:
   guest_listeners(node_state& state, const guest_view& view) noexcept : state_{state}, view_{view} {}
@@ -18,15 +18,15 @@ class guest_listeners final : private registrations {
   /// These three functions handle the program's requests. Before calling one, publish the pending changes of the
   /// `guest_view`.
   void handle(const node_input::subscription& input);
-  void handle(const node_input::add_tenant& input);
+  void handle(const node_input::add_lease_holder& input);
   void handle(const node_input::run_callback& input);
 
-  /// Handles a message that `receiver` did not understand. If the sender is a tenant (an actor that manages singletons
-  /// or entities), it gets `tenant_absent`.
+  /// Handles a message that `receiver` did not understand. If the sender is a lease holder (an actor that manages
+  /// singletons or entities), it gets `lease_holder_absent`.
   void handle_unhandled(const actor_address& receiver) const;
 
   void publish(const guest_view::effects& effects);
-  /// Asks the tenants (the actors that manage singletons and entities) to send their buffered messages, and calls
+  /// Asks the lease holders (the actors that manage singletons and entities) to send their buffered messages, and calls
   /// `on_done` on any thread when they have finished.
   void hand_over(std::function<void()> on_done);
   /// Calls `function`, and logs any exception that it throws.
@@ -34,7 +34,7 @@ class guest_listeners final : private registrations {
 
  private:
   [[nodiscard]] std::shared_ptr<const member_snapshot> members() const;
-  void notify_tenants(const std::shared_ptr<void>& leave_guard) const;
+  void notify_lease_holders(const std::shared_ptr<void>& leave_guard) const;
 
   [[nodiscard]] actor_node self() const override { return view_.snapshot().self; }
   [[nodiscard]] result<bool> add(const gossip::shared_text& key, const gossip::entry& entry) override;

@@ -4,7 +4,7 @@
 
 #include "muster/cluster/guests/refusals.hpp"
 #include "muster/cluster/messaging/link_arrivals.hpp"
-#include "muster/cluster/messaging/link_keeper.hpp"
+#include "muster/cluster/messaging/link_driver.hpp"
 #include "muster/cluster/node_names.hpp"
 
 namespace muster::cluster::guests {
@@ -164,10 +164,10 @@ void relay::take(const signal& content, contact::stage way, const std::string& a
 
 relay::contact* relay::add_contact(tables& locked, const actor_node& guest) const {
   if (const auto found = locked.contacts.find(guest.name); found != locked.contacts.end()) return &found->second;
-  auto keeper = links_->inbox.actor();
-  if (!keeper || locked.contacts.size() >= contacts_max) return nullptr;
+  auto link_actor = links_->inbox.actor();
+  if (!link_actor || locked.contacts.size() >= contacts_max) return nullptr;
   links_->links.with([&](node_state::link_map& links) {
-    links.try_emplace(guest.name, make_link(options_, *links_, std::move(keeper), self_, {guest, guest.name},
+    links.try_emplace(guest.name, make_link(options_, *links_, std::move(link_actor), self_, {guest, guest.name},
                                             std::make_unique<quota>(options_, backlog_bytes_)));
   });
   return &locked.contacts.emplace(guest.name, contact{.guest = guest, .expires_at = system_.now() + seek_timeout})

@@ -16,7 +16,7 @@
 namespace muster::cluster {
 
 /// Maintains this node's entry in the `roster`, the arbiter's list of hosts. That entry gives the node its *lease*, a
-/// time-limited permission to run singletons and entities. This class does no I/O, and only `tenant_group` uses it.
+/// time-limited permission to run singletons and entities. This class does no I/O, and only `lease_controller` uses it.
 /// docs/internals/protocols/placement.md has the rules.
 ///
 /// Invariant: while a node has a lease, either the roster lists that node, or the roster gives no leases at all. So if

@@ -95,11 +95,11 @@ class arrivals::message final : public actor_kernel::undecoded_message {
     return to_->link ? to_->link->settings().peer : to_->old_peer;
   }
   void report_undelivered() const override {
-    if (to_->link) to_->link->report_late_failure(heading(), /*asks=*/{}, delivery_failure::stopped);
+    if (to_->link) to_->link->report_late_failure(header(), /*asks=*/{}, delivery_failure::stopped);
   }
   void handle_passed_on() noexcept override { is_used_ = true; }
   void handle_discarded(const actor_kernel::cell&) override {
-    if (to_->link && !request) to_->link->report_discarded(heading(), content());
+    if (to_->link && !request) to_->link->report_discarded(header(), content());
   }
 
   std::string decode_for(actor_kernel::endpoint& receiver) noexcept override {
@@ -121,7 +121,7 @@ class arrivals::message final : public actor_kernel::undecoded_message {
   void report(actor_kernel::endpoint& receiver, delivery_failure failure, const std::string& cause) const {
     if (!to_->link) {
       (void)to_->owner->state_->inbox.tell(node_input::undelivered{
-          to_->old_peer, {to_->address.path, heading().incarnation}, std::string{to_->type.name}, failure});
+          to_->old_peer, {to_->address.path, header().incarnation}, std::string{to_->type.name}, failure});
       return;
     }
     actor_kernel::kernel_state& kernel = *to_->owner->kernel_;
@@ -129,9 +129,9 @@ class arrivals::message final : public actor_kernel::undecoded_message {
     auto asks = to_->link->asks_of_peer(content(), request.get());
     if (request && asks.empty()) {  // the request comes from a third node, so notify that node directly
       fail_request(kernel, *request, error_of(reason, receiver, to_->type.name, cause),
-                   actor_kernel::request_fate::not_delivered);
+                   actor_kernel::delivery_status::not_delivered);
     }
-    if (to_->link->report_late_failure(heading(), std::move(asks), failure, cause)) return;
+    if (to_->link->report_late_failure(header(), std::move(asks), failure, cause)) return;
     kernel.dead_letter_sink().publish(actor_kernel::refs::any(&receiver), to_->type, reason, cause);
   }
 
@@ -139,7 +139,7 @@ class arrivals::message final : public actor_kernel::undecoded_message {
   [[nodiscard]] guests::quota* quota() const noexcept {
     return to_->link ? to_->link->settings().quota.get() : nullptr;
   }
-  [[nodiscard]] links::heading heading() const noexcept {
+  [[nodiscard]] links::message_header header() const noexcept {
     return {to_->address.path, to_->address.incarnation.value(), to_->type.name};
   }
 

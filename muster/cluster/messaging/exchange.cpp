@@ -8,7 +8,7 @@
 namespace muster::cluster {
 
 exchange::exchange(actor_system& system, const std::shared_ptr<node_state>& state,
-                   std::shared_ptr<const arrivals> incoming, link_keeper::owner served)
+                   std::shared_ptr<const arrivals> incoming, link_driver::owner served)
     : system_{system},
       arrivals_{std::move(incoming)},
       owner_{std::move(served)},

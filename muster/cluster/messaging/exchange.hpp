@@ -5,7 +5,7 @@
 
 #include "muster/actor/actor_system.hpp"
 #include "muster/cluster/messaging/arrivals.hpp"
-#include "muster/cluster/messaging/link_keeper.hpp"
+#include "muster/cluster/messaging/link_driver.hpp"
 #include "muster/cluster/messaging/local_paths.hpp"
 
 namespace muster::cluster {
@@ -17,9 +17,9 @@ class exchange {
   using context = actor_context<node_message>;
 
   exchange(actor_system& system, const std::shared_ptr<node_state>& state, std::shared_ptr<const arrivals> incoming,
-           link_keeper::owner served);
+           link_driver::owner served);
 
-  [[nodiscard]] link_keeper& links() noexcept { return links_; }
+  [[nodiscard]] link_driver& links() noexcept { return links_; }
   [[nodiscard]] local_paths& paths() noexcept { return paths_; }
 
   void handle(context& self, const node_input::flush_link& input);
@@ -39,9 +39,9 @@ class exchange {
 
   actor_system& system_;
   const std::shared_ptr<const arrivals> arrivals_;
-  const link_keeper::owner owner_;
+  const link_driver::owner owner_;
   local_paths paths_;
-  link_keeper links_;
+  link_driver links_;
 };
 
 }  // namespace muster::cluster

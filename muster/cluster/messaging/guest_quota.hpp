@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "muster/cluster/options.hpp"
-#include "muster/links/pace.hpp"
+#include "muster/links/credit_window.hpp"
 
 namespace muster::cluster::guests {
 
@@ -23,12 +23,12 @@ class quota {
         total_bytes_{std::move(total_bytes)} {}
 
   void charge(std::size_t content_bytes) noexcept {
-    bytes_ += content_bytes + links::pace::overhead_bytes;
-    *total_bytes_ += content_bytes + links::pace::overhead_bytes;
+    bytes_ += content_bytes + links::credit_window::overhead_bytes;
+    *total_bytes_ += content_bytes + links::credit_window::overhead_bytes;
   }
   void release(std::size_t content_bytes) noexcept {
-    bytes_ -= content_bytes + links::pace::overhead_bytes;
-    *total_bytes_ -= content_bytes + links::pace::overhead_bytes;
+    bytes_ -= content_bytes + links::credit_window::overhead_bytes;
+    *total_bytes_ -= content_bytes + links::credit_window::overhead_bytes;
   }
 
   [[nodiscard]] bool is_exhausted() const noexcept {

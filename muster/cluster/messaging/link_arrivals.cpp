@@ -13,9 +13,9 @@
 #include "muster/cluster/wire/frame.hpp"
 #include "muster/cluster/wire/link_notices.hpp"
 #include "muster/cluster/wire/path_messages.hpp"
-#include "muster/cluster/wire/request_heading.hpp"
+#include "muster/cluster/wire/request_header.hpp"
 #include "muster/cluster/wire/shape_notice.hpp"
-#include "muster/links/pace.hpp"
+#include "muster/links/credit_window.hpp"
 #include "muster/links/receiver.hpp"
 
 namespace muster::cluster {
@@ -28,7 +28,7 @@ class mark_signal final : public actor_kernel::envelope {
   mark_signal(std::shared_ptr<peer_link> link, std::string_view path, links::progress mark)
       : link_{std::move(link)}, path_{path}, mark_{mark} {}
   ~mark_signal() override {
-    if (mark_.capacity == 0 && link_->leads_to_guest()) mark_.capacity = links::pace::count_max;
+    if (mark_.capacity == 0 && link_->leads_to_guest()) mark_.capacity = links::credit_window::count_max;
     link_->send_notice({.path = path_, .name = link_notice::credit}, links::encode(mark_));
   }
 
@@ -59,50 +59,50 @@ class batch_delivery {
 
   peer_link::delivered deliver(byte_view batch, const std::shared_ptr<const bytes>& buffer) {
     peer_link::delivered out;
-    // Most batches use only one slot, so a slot gets its element of `headings` when it is first used.
-    boost::container::static_vector<resolved_heading, links::slot_count> headings;
-    std::array<resolved_heading*, links::slot_count> slots{};
+    // Most batches use only one slot, so a slot gets its element of `headers` when it is first used.
+    boost::container::static_vector<resolved_header, links::slot_count> headers;
+    std::array<resolved_header*, links::slot_count> slots{};
     links::batch_reader reader{batch};
     std::uint64_t position = 0;
     for (; auto entry = reader.next(); ++position) {
       entry->item.buffer = buffer;
-      if (slots[entry->slot] == nullptr) slots[entry->slot] = &headings.emplace_back();
-      resolved_heading& heading = *slots[entry->slot];
-      if (entry->is_new_heading) heading = resolve(entry->item.to);
-      const auto failure = heading.to ? offer(heading, entry->item) : deliver_without_turn(entry->item);
+      if (slots[entry->slot] == nullptr) slots[entry->slot] = &headers.emplace_back();
+      resolved_header& header = *slots[entry->slot];
+      if (entry->is_new_header) header = resolve(entry->item.to);
+      const auto failure = header.to ? offer(header, entry->item) : deliver_without_turn(entry->item);
       if (failure) links::add_refusal(out.refusals, position, static_cast<std::uint8_t>(*failure));
-      out.count += heading.to || !entry->item.to.name.starts_with(link_notice::prefix) ? 1U : 0U;
-      if (heading.to && !heading.is_answer) (is_of_request(entry->item.record) ? out.has_request : out.has_tell) = true;
+      out.count += header.to || !entry->item.to.name.starts_with(link_notice::prefix) ? 1U : 0U;
+      if (header.to && !header.is_answer) (is_of_request(entry->item.record) ? out.has_request : out.has_tell) = true;
     }
     if (reader.failed()) links::add_refusal(out.refusals, position, links::unreadable, links::batch_messages_max);
     return out;
   }
 
  private:
-  struct resolved_heading {
+  struct resolved_header {
     std::shared_ptr<const arrivals::destination> to;  ///< null unless the message is decoded in its receiver's turn
     actor_kernel::endpoint_ptr receiver;
     bool is_incompatible{false};
     bool is_answer{false};
   };
 
-  [[nodiscard]] actor_address address_of(const links::heading& to) const {
+  [[nodiscard]] actor_address address_of(const links::message_header& to) const {
     return {link_->settings().self, std::string{to.path}, actor_incarnation{to.incarnation}};
   }
-  [[nodiscard]] actor_kernel::endpoint_ptr find(const links::heading& to) const {
+  [[nodiscard]] actor_kernel::endpoint_ptr find(const links::message_header& to) const {
     return incoming_.kernel().find(to.path, actor_incarnation{to.incarnation});
   }
-  [[nodiscard]] resolved_heading resolve(const links::heading& to) const {
+  [[nodiscard]] resolved_header resolve(const links::message_header& to) const {
     auto destination = incoming_.destination_of(address_of(to), to.name, link_);
-    return destination ? resolved_heading{std::move(destination), find(to), link_->is_incompatible(to.name),
-                                          to.path.starts_with(actor_kernel::ask_path_prefix)}
-                       : resolved_heading{};
+    return destination ? resolved_header{std::move(destination), find(to), link_->is_incompatible(to.name),
+                                         to.path.starts_with(actor_kernel::ask_path_prefix)}
+                       : resolved_header{};
   }
 
-  std::optional<delivery_failure> offer(const resolved_heading& heading, const links::message& item) {
-    if (heading.is_incompatible) return refuse_incompatible(heading, item);
+  std::optional<delivery_failure> offer(const resolved_header& header, const links::message& item) {
+    if (header.is_incompatible) return refuse_incompatible(header, item);
     if (arrival_ == instant_never) arrival_ = link_->settings().clock.now();
-    auto message = arrivals::make_message(heading.to, item, arrival_);
+    auto message = arrivals::make_message(header.to, item, arrival_);
     if (!item.record.empty()) {
       const peer_link::setup& ends = link_->settings();
       auto [request, trace] = decode_record(item.record, /*sender=*/{link_, &ends.peer}, ends.self, arrival_);
@@ -110,7 +110,7 @@ class batch_delivery {
       message->trace = std::move(trace);
     }
     const auto failure =
-        is_too_late(item) ? delivery_failure::stopped : incoming_.offer(heading.receiver.get(), message);
+        is_too_late(item) ? delivery_failure::stopped : incoming_.offer(header.receiver.get(), message);
     if (!failure) return std::nullopt;
     // If the peer has forwarded this request for a third node, it will forward the rejection too. So mark the request
     // as passed on. Otherwise dropping its `reply_to` would fail the ask before the reason for the rejection arrives.
@@ -121,14 +121,13 @@ class batch_delivery {
 
   /// True if `item` is a request for a user actor, and must be rejected because this node is about to stop.
   [[nodiscard]] bool is_too_late(const links::message& item) const {
-    return incoming_.kernel().is_settling() && item.to.path.starts_with("/user/") &&
+    return incoming_.kernel().is_draining() && item.to.path.starts_with("/user/") &&
            (is_of_request(item.record) || !link_->asks_of_peer(item.content, /*request=*/nullptr).empty());
   }
 
-  [[nodiscard]] delivery_failure refuse_incompatible(const resolved_heading& heading,
-                                                     const links::message& item) const {
-    if (heading.receiver) {
-      heading.receiver->try_fail_ask(
+  [[nodiscard]] delivery_failure refuse_incompatible(const resolved_header& header, const links::message& item) const {
+    if (header.receiver) {
+      header.receiver->try_fail_ask(
           {errc::incompatible, fmt::format("the answer's type '{}' has different fields on the node '{}'; give one "
                                            "version of the type a new message_name",
                                            item.to.name, link_->settings().peer.name)});
@@ -175,13 +174,13 @@ class batch_delivery {
     return std::nullopt;
   }
 
-  void take_credit(const links::heading& from, const links::progress& credit) const {
+  void take_credit(const links::message_header& from, const links::progress& credit) const {
     link_->handle_credit(from.path, credit);
     const auto local = incoming_.kernel().find(from.path, any_incarnation);
     if (auto* const proxy = dynamic_cast<forwarder*>(local.get())) proxy->handle_credit();
   }
 
-  void queue_mark(const links::heading& to, const links::progress& mark) const {
+  void queue_mark(const links::message_header& to, const links::progress& mark) const {
     const auto receiver = find(to);
     const auto owner = receiver ? receiver->mailbox_owner() : nullptr;
     if (auto* const proxy = link_->leads_to_guest() && !owner ? dynamic_cast<forwarder*>(receiver.get()) : nullptr) {

@@ -43,14 +43,14 @@ void local_paths::set_watched(const actor_key& target, bool is_watched) {
 std::vector<actor_key> local_paths::take_ended(const std::string& path) {
   const auto entry = paths_.find(path);
   if (entry == paths_.end()) return {};
-  std::vector<actor_key> outdated;
+  std::vector<actor_key> stale;
   for (const auto& [target, first_occupant] : entry->second.targets) {
     const bool is_current = is_answer_watch(target) ? answer(path).value() == target.incarnation
                                                     : first_occupant != no_actor && occupant(path) == first_occupant;
-    if (!is_current) outdated.push_back(target);
+    if (!is_current) stale.push_back(target);
   }
-  for (const actor_key& target : outdated) set_watched(target, /*is_watched=*/false);
-  return outdated;
+  for (const actor_key& target : stale) set_watched(target, /*is_watched=*/false);
+  return stale;
 }
 
 }  // namespace muster::cluster

@@ -16,7 +16,7 @@ namespace muster::cluster {
 
 /// Tells other nodes which actor lives at a local path, and keeps their watches of paths. There are two kinds:
 /// - A watch of "/user/worker" with `any_incarnation` ends when the actor that was at that path is gone.
-/// - A watch of "?/user/worker" ("?" is `answer_prefix`) tells a router when a `path_answer` becomes outdated. It names
+/// - A watch of "?/user/worker" ("?" is `answer_prefix`) tells a router when a `path_answer` becomes stale. It names
 ///   the incarnation in that answer, which may be `no_actor`. It ends when `answer("/user/worker")` returns another.
 ///
 /// Both kinds count towards `options::watches_per_node_max`, so this object's size is bounded. Only the actor that owns

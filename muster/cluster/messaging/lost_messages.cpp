@@ -53,14 +53,14 @@ void report_lost(actor_system& system, const lost_message& message) {
     }
     return;
   }
-  using actor_kernel::request_fate;
-  const auto fate =
-      message.reason == dead_letter_reason::may_have_arrived ? request_fate::unknown : request_fate::not_delivered;
+  using actor_kernel::delivery_status;
+  const auto status = message.reason == dead_letter_reason::may_have_arrived ? delivery_status::unknown
+                                                                             : delivery_status::not_delivered;
   if (!message.request && message.asks->empty()) return;
   const error cause = actor_kernel::error_of(message.reason, *to, message.name, message.cause);
-  if (message.request) return fail_request(*system.kernel(), *message.request, cause, fate);
+  if (message.request) return fail_request(*system.kernel(), *message.request, cause, status);
   for (const std::uint64_t number : *message.asks) {
-    if (const auto ask = system.kernel()->asks().find(number)) ask->handle_undelivered(message.to, cause, fate);
+    if (const auto ask = system.kernel()->asks().find(number)) ask->handle_undelivered(message.to, cause, status);
   }
 }
 

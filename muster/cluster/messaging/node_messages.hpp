@@ -13,10 +13,10 @@
 #include "muster/base/arbiter.hpp"
 #include "muster/base/bytes.hpp"
 #include "muster/base/instant.hpp"
+#include "muster/cluster/lease_holder.hpp"
 #include "muster/cluster/members.hpp"
 #include "muster/cluster/messaging/guest_inputs.hpp"
 #include "muster/cluster/registrations.hpp"
-#include "muster/cluster/tenant.hpp"
 #include "muster/cluster/transport.hpp"
 #include "muster/cluster/wire/actor_messages.hpp"
 
@@ -176,15 +176,15 @@ struct subscription {
   actor_ref<member_news> subscriber;
   bool is_wanted{true};  ///< true to subscribe, false to unsubscribe
 };
-/// Adds a *tenant*, which is an actor that runs singletons or entities.
-struct add_tenant {
+/// Adds a *lease holder*, which is an actor that runs singletons or entities.
+struct add_lease_holder {
   static constexpr bool skips_dead_letter = true;
-  actor_ref<tenant_news> tenant;
+  actor_ref<lease_news> lease_holder;
 };
-/// A tenant (an actor that runs singletons or entities) requests the node's lease, which permits it to run them.
+/// A lease holder (an actor that runs singletons or entities) requests the node's lease, which permits it to run them.
 struct lease_requested {
   static constexpr bool skips_dead_letter = true;
-  std::string tenant_path;
+  std::string lease_holder_path;
 };
 struct arbiter_answered {
   static constexpr bool skips_dead_letter = true;
@@ -209,12 +209,12 @@ struct leave {
   std::function<void()> when_left;
 };
 /// Continues a `leave` once the pending requests have been answered, and the answers have been delivered.
-struct settled {
+struct work_drained {
   static constexpr bool skips_dead_letter = true;
 };
 /// An actor system that joins again gets a new node actor. This message tells the new actor to take over the old one's
-/// listeners: its subscribers, observers and tenants. A listener may react by calling the program's `cluster::node`
-/// handle. So `try_join` first points that handle at the new actor, and then sends this message.
+/// listeners: its subscribers, observers and lease holders. A listener may react by calling the program's
+/// `cluster::node` handle. So `try_join` first points that handle at the new actor, and then sends this message.
 struct adopt_listeners {
   static constexpr bool skips_dead_letter = true;
 };
@@ -239,9 +239,9 @@ using node_message =
                  node_input::recheck_path, node_input::run_callback, node_input::change_registrations,
                  node_input::withdraw_more, node_input::inspect, node_input::subscription, node_input::gossip_interval,
                  node_input::drain, node_input::leave, node_input::adopt_listeners, node_input::core_ended,
-                 node_input::tick, node_input::add_tenant, node_input::handed_over, node_input::undelivered,
+                 node_input::tick, node_input::add_lease_holder, node_input::handed_over, node_input::undelivered,
                  node_input::lease_requested, node_input::arbiter_answered, node_input::flush_link,
-                 node_input::link_losses, node_input::link_message, node_input::finish_sending, node_input::settled,
-                 node_input::about_guests>;
+                 node_input::link_losses, node_input::link_message, node_input::finish_sending,
+                 node_input::work_drained, node_input::about_guests>;
 
 }  // namespace muster::cluster

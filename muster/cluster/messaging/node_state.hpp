@@ -28,12 +28,13 @@ namespace guests {
 class gateway;
 }
 
-/// A node's observers of registrations, its subscribers to membership changes, and its tenants (the actors that run
-/// singletons and entities; see tenant.hpp). If the actor system joins a cluster again, its new node takes them over.
+/// A node's observers of registrations, its subscribers to membership changes, and its lease holders (the actors that
+/// run singletons and entities; see lease_holder.hpp). If the actor system joins a cluster again, its new node takes
+/// them over.
 struct node_listeners {
   std::vector<std::shared_ptr<registration_observer>> observers;
   std::vector<actor_ref<member_news>> subscribers;
-  std::vector<actor_ref<tenant_news>> tenants;
+  std::vector<actor_ref<lease_news>> lease_holders;
 };
 
 /// The state that a node shares with other threads. Internal to this folder.
@@ -71,11 +72,11 @@ struct node_state {
   /// The component that serves this member's guests. Null in the `node_state` of a guest or of a `gateway_actor`.
   std::shared_ptr<guests::gateway> gateway;
 
-  struct figures {
+  struct counters {
     std::atomic<std::size_t> registrations{0};
     std::atomic<std::size_t> own_registrations{0};
   };
-  figures counts;
+  counters counts;
 
   /// Initialises the fields that are derived from the arguments.
   void configure(const actor_system& system, const options& settings, std::shared_ptr<const inbound_codecs> decoders);

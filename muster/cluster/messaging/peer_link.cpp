@@ -11,9 +11,9 @@
 #include "muster/cluster/wire/inbound_codecs.hpp"
 #include "muster/cluster/wire/link_notices.hpp"
 #include "muster/cluster/wire/old_requests.hpp"
-#include "muster/cluster/wire/request_heading.hpp"
+#include "muster/cluster/wire/request_header.hpp"
 #include "muster/cluster/wire/shape_notice.hpp"
-#include "muster/links/pace.hpp"
+#include "muster/links/credit_window.hpp"
 #include "muster/links/receiver.hpp"
 
 namespace muster::cluster {
@@ -52,7 +52,7 @@ std::uint64_t first_epoch(instant now) {
   return static_cast<std::uint64_t>(std::max<std::int64_t>(milliseconds, 0)) + 1;
 }
 
-void add_mark(links::sender& out, links::heading to, const std::optional<links::progress>& mark) {
+void add_mark(links::sender& out, links::message_header to, const std::optional<links::progress>& mark) {
   if (!mark) return;
   to.name = link_notice::mark;
   out.add({to, links::encode(*mark)}, {});
@@ -71,11 +71,11 @@ links::packet without_body(const links::packet& arrived) {
 struct peer_link::cores {
   links::sender out;
   links::receiver in;
-  links::pace_table paces{};
+  links::credit_table windows{};
 
   void give_up() {
     out.give_up();
-    paces.clear();
+    windows.clear();
   }
 };
 
@@ -126,7 +126,7 @@ void peer_link::announce_shape(links::sender& out, std::string_view name) const 
 }
 
 peer_link::outcome peer_link::send(links::message item, const links::ordering& order) {
-  const links::heading& to = item.to;
+  const links::message_header& to = item.to;
   const byte_view content = item.content;
   const bool is_tell = order.kind == links::ordering::role::plain && !is_of_request(item.record);
   return update([&](shared_state& locked) {
@@ -137,11 +137,11 @@ peer_link::outcome peer_link::send(links::message item, const links::ordering& o
       return outcome::full;
     }
     if (parts.out.is_new_name(to.name)) announce_shape(parts.out, to.name);
-    links::pace* const pace = parts.paces.find(to.path);
-    if (pace != nullptr && pace->has_credit()) item.has_credit = true;
+    links::credit_window* const window = parts.windows.find(to.path);
+    if (window != nullptr && window->has_credit()) item.has_credit = true;
     if (lacks_records()) item.record = {};
     parts.out.add(item, order);
-    if (pace != nullptr) add_mark(parts.out, to, parts.paces.handle_sent(*pace, content.size()));
+    if (window != nullptr) add_mark(parts.out, to, parts.windows.handle_sent(*window, content.size()));
     ++locked.traffic.sent;
     locked.traffic.is_sending = true;
     if (is_tell) locked.traffic.has_sent_tell = true;
@@ -149,7 +149,8 @@ peer_link::outcome peer_link::send(links::message item, const links::ordering& o
   });
 }
 
-peer_link::outcome peer_link::send_notice(const links::heading& to, byte_view content, const links::ordering& order) {
+peer_link::outcome peer_link::send_notice(const links::message_header& to, byte_view content,
+                                          const links::ordering& order) {
   return update([&](shared_state& locked) {
     if (locked.current == mode::closed) return outcome::unreachable;
     if (locked.current == mode::old_peer) return outcome::old_peer;
@@ -175,15 +176,15 @@ peer_link::outcome peer_link::check_room(const actor_address& to) {
     }
     // Report room for a path that is too long, so that the sender does not wait: its `tell` fails anyway.
     if (to.path.size() > links::path_bytes_max) return outcome::accepted;
-    links::pace& pace = parts.paces.find_or_add(to.path);
-    const bool is_over_budget = parts.paces.backlog_bytes() >= guest_budget_bytes && is_guest_name(setup_.self.name);
-    if (is_over_budget ? pace.backlog_bytes() == 0 : pace.has_room()) return outcome::accepted;
+    links::credit_window& window = parts.windows.find_or_add(to.path);
+    const bool is_over_budget = parts.windows.backlog_bytes() >= guest_budget_bytes && is_guest_name(setup_.self.name);
+    if (is_over_budget ? window.backlog_bytes() == 0 : window.has_room()) return outcome::accepted;
     if (is_over_budget) {
-      for (const auto& [path, mark] : parts.paces.mark_all(setup_.clock.now())) {
+      for (const auto& [path, mark] : parts.windows.mark_all(setup_.clock.now())) {
         add_mark(parts.out, {path, any_incarnation.value(), {}}, mark);
       }
     }
-    add_mark(parts.out, {to.path, to.incarnation.value(), {}}, pace.handle_waiting(setup_.clock.now()));
+    add_mark(parts.out, {to.path, to.incarnation.value(), {}}, window.handle_waiting(setup_.clock.now()));
     return outcome::full;
   });
 }
@@ -234,7 +235,9 @@ void peer_link::handle_packet(const links::packet& arrived, const batch_handler&
 void peer_link::handle_credit(std::string_view path, links::progress credit) {
   if (credit.capacity == 0 && is_guest_name(setup_.self.name)) credit.capacity = old_member_capacity;
   state_.with([&](shared_state& locked) {
-    if (links::pace* const pace = locked.parts->paces.find(path)) locked.parts->paces.handle_credit(*pace, credit);
+    if (links::credit_window* const window = locked.parts->windows.find(path)) {
+      locked.parts->windows.handle_credit(*window, credit);
+    }
   });
 }
 
@@ -251,7 +254,7 @@ std::vector<std::uint64_t> peer_link::asks_of_peer(byte_view content,
   return {request->ask};
 }
 
-void peer_link::report_discarded(const links::heading& to, byte_view content) {
+void peer_link::report_discarded(const links::message_header& to, byte_view content) {
   auto asks = asks_of_peer(content, /*request=*/nullptr);
   if (asks.empty()) return;
   send_notice({to.path, to.incarnation, link_notice::undelivered},
@@ -259,8 +262,8 @@ void peer_link::report_discarded(const links::heading& to, byte_view content) {
                                    /*is_reported=*/true}));
 }
 
-bool peer_link::report_late_failure(const links::heading& to, std::vector<std::uint64_t> asks, delivery_failure reason,
-                                    const std::string& cause) {
+bool peer_link::report_late_failure(const links::message_header& to, std::vector<std::uint64_t> asks,
+                                    delivery_failure reason, const std::string& cause) {
   state_.with([](shared_state& locked) { ++locked.traffic.undelivered; });
   return outcome::accepted == send_notice({to.path, to.incarnation, link_notice::undelivered},
                                           link_notice::encode({reason, std::string{to.name}, std::move(asks),
@@ -273,7 +276,7 @@ peer_link::effects peer_link::poll(shared_state& locked, instant now) const {
   constexpr std::size_t header_bytes = 64;
   effects out;
   if (!locked.parts || locked.current == mode::closed) return out;
-  auto& [sender, receiver, paces] = *locked.parts;
+  auto& [sender, receiver, windows] = *locked.parts;
   for (std::size_t copied_bytes = 0; !out.has_more;) {
     auto next = locked.current == mode::open ? sender.poll_packet(now) : std::nullopt;
     if (!next && !receiver.must_acknowledge()) break;
@@ -307,7 +310,7 @@ peer_link::effects peer_link::tick(instant now) {
     cores& parts = *locked.parts;
     parts.in.handle_tick();
     const bool has_timed_out = parts.out.handle_tick(now);
-    if (has_timed_out) parts.paces.clear();
+    if (has_timed_out) parts.windows.clear();
     effects out = poll(locked, now);
     out.has_timed_out = has_timed_out;
     out.traffic = std::exchange(locked.traffic, {});

@@ -30,7 +30,7 @@ class inbound_codecs;
 
 /// The thread-safe link between this node's incarnation and one incarnation of a peer. Senders add their messages on
 /// their own threads, and the thread that reads a packet delivers that packet's messages. The node's actor writes the
-/// packets and decides when to give up; see `link_keeper`. Internal to this folder.
+/// packets and decides when to give up; see `link_driver`. Internal to this folder.
 class peer_link final : public std::enable_shared_from_this<peer_link> {
  public:
   struct setup {
@@ -68,7 +68,7 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
   [[nodiscard]] const setup& settings() const noexcept { return setup_; }
   [[nodiscard]] old_queue& queue_for_old_peer() noexcept { return old_queue_; }
   /// True if the link is open and its peer runs 0.3.0 or 0.4.0. Requests on such a link carry no metadata, such as
-  /// their deadline (request_heading.hpp).
+  /// their deadline (request_header.hpp).
   [[nodiscard]] bool lacks_records() const noexcept { return lacks_records_.load(std::memory_order_relaxed); }
 
   [[nodiscard]] peer_release release() const noexcept { return release_.load(std::memory_order_relaxed); }
@@ -83,9 +83,9 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
   [[nodiscard]] outcome send(links::message item, const links::ordering& order);
   /// Sends a control message (a `link_notice`). Such messages have reserved capacity, and are accepted even if the peer
   /// is unreachable.
-  outcome send_notice(const links::heading& to, byte_view content, const links::ordering& order = {});
+  outcome send_notice(const links::message_header& to, byte_view content, const links::ordering& order = {});
   /// Returns `accepted` if there is room for a message to this actor. The first call for an actor starts flow control
-  /// (`links::pace`) for it.
+  /// (`links::credit_window`) for it.
   [[nodiscard]] outcome check_room(const actor_address& to);
   [[nodiscard]] std::size_t held_bytes() const;
 
@@ -114,10 +114,10 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
                                                         const actor_kernel::request_record* request) const;
   /// Tells the peer to fail the asks that wait for an answer to a discarded message. Call it when a message that has no
   /// `request_record` becomes a dead letter because its receiver has stopped.
-  void report_discarded(const links::heading& to, byte_view content);
+  void report_discarded(const links::message_header& to, byte_view content);
   /// Tells the peer that a message failed after the link had accepted it, for example during decoding in its receiver's
   /// turn. Returns false if the report cannot be sent.
-  bool report_late_failure(const links::heading& to, std::vector<std::uint64_t> asks, delivery_failure reason,
+  bool report_late_failure(const links::message_header& to, std::vector<std::uint64_t> asks, delivery_failure reason,
                            const std::string& cause = {});
 
   // --- the node's actor ---

@@ -12,7 +12,7 @@ namespace muster::cluster {
 /// The information about itself that a node sends when it offers or accepts a link. Releases before 0.5.0 send none.
 /// Internal to this folder.
 struct link_greeting {
-  bool has_records{false};  ///< the node understands a message's request and trace metadata (request_heading.hpp)
+  bool has_records{false};  ///< the node understands a message's request and trace metadata (request_header.hpp)
   /// The settings on which all members must agree, or else a singleton may run twice. The keys are the names shown in
   /// the log, usually those of the properties.
   std::map<std::string, std::string> settings{};

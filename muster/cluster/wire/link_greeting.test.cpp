@@ -1,7 +1,7 @@
 #include "muster/cluster/wire/link_greeting.hpp"
 
 #include "muster/cluster/test_cluster.hpp"
-#include "muster/cluster/wire/request_heading.hpp"
+#include "muster/cluster/wire/request_header.hpp"
 #include "tests/support/golden.hpp"
 
 namespace muster::cluster::testing {

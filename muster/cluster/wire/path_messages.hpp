@@ -29,7 +29,7 @@ struct path_answer {
 };
 inline constexpr actor_incarnation no_actor{0};
 
-/// To learn when a `path_answer` becomes outdated, watch the address in it, with this prefix before the path:
+/// To learn when a `path_answer` becomes stale, watch the address in it, with this prefix before the path:
 /// "?/user/worker". The watcher is notified, as if the actor had stopped, once the node would answer differently.
 inline constexpr std::string_view answer_prefix = "?";
 
@@ -40,7 +40,7 @@ struct path_codec {
   static std::optional<Message> read(const actor_system&, byte_reader& reader) { return Message{read_address(reader)}; }
 };
 
-/// Returns a ref for sending a `path_question` to another node, or for watching whether the answer becomes outdated.
+/// Returns a ref for sending a `path_question` to another node, or for watching whether the answer becomes stale.
 [[nodiscard]] inline actor_ref<path_question> path_ref(std::shared_ptr<actor_kernel::kernel_state> kernel,
                                                        const actor_address& address) {
   using question_endpoint = actor_kernel::remote_endpoint<path_question, path_codec<path_question>>;

@@ -24,7 +24,7 @@ std::vector<std::string> topics_of(const consul::query& asked) {
     case consul::extent::members: return {std::string{agents::all_hosts}, "consul"};
     case consul::extent::everything: return {std::string{agents::everything}};
     case consul::extent::own:
-    case consul::extent::outlines: break;
+    case consul::extent::summaries: break;
   }
   return {};
 }
@@ -65,7 +65,7 @@ void agent_backend::admit(const api::credentials& sender, api::right needed, api
 result<bool> agent_backend::can_answer(const consul::query& asked) {
   if (asked.extent == consul::extent::own) return true;
   const auto known = agent_.current();
-  auto found = asked.extent == consul::extent::outlines ? known->of_outlines() : agents::coverage::known;
+  auto found = asked.extent == consul::extent::summaries ? known->of_summaries() : agents::coverage::known;
   for (const auto& topic : topics_of(asked)) {
     const auto of_topic = known->of_topic(topic);
     agent_.want(topic, of_topic == agents::coverage::known);
@@ -83,9 +83,9 @@ result<bool> agent_backend::can_answer(const consul::query& asked) {
               "this agent reaches no replica, and has no cached answer to this query; `muster status` says why");
 }
 
-std::shared_ptr<const services::picture> agent_backend::current() {
+std::shared_ptr<const services::snapshot> agent_backend::current() {
   const auto known = agent_.current();
-  return {known, &known->picture};
+  return {known, &known->snapshot};
 }
 
 agent_backend::freshness agent_backend::age() const {

@@ -22,7 +22,7 @@ class agent_backend final : public front_end::consul_backend {
 
   void admit(const api::credentials& sender, api::right needed, api::gatekeeper::admission_done done) override;
   [[nodiscard]] result<bool> can_answer(const consul::query& asked) override;
-  [[nodiscard]] std::shared_ptr<const services::picture> current() override;
+  [[nodiscard]] std::shared_ptr<const services::snapshot> current() override;
   [[nodiscard]] freshness age() const override;
   void confirm(const api::responder& done) override;
   void reload(const api::responder& done) override;

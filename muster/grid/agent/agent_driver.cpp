@@ -39,9 +39,9 @@ result<void> agent_driver::open() {
   store_.emplace(*std::move(store));
   core_.emplace(agents::agent::options{own, options_.settings.services, os::entropy_seed()}, *found,
                 os::wall_clock_ms(), strand_.now());
-  auto stored = knowledge_file_.load();
+  auto stored = snapshot_file_.load();
   if (stored && ports_.database().is_none()) stored->facts.reset();
-  if (!stored || !stored->facts) knowledge_file_.remove();
+  if (!stored || !stored->facts) snapshot_file_.remove();
   has_resumed_ = stored && core_->restore(*std::move(stored), os::wall_clock_ms(), strand_.now());
   auto edits = read_definition_folder(options_.settings, &ports_.log);
   if (!edits && !has_resumed_) {
@@ -64,7 +64,7 @@ result<void> agent_driver::open() {
     started.set_value();
   });
   started.get_future().wait();
-  knowledge_file_.start();
+  snapshot_file_.start();
   return {};
 }
 
@@ -81,7 +81,7 @@ void agent_driver::announce_shutdown() {
 void agent_driver::stop(bool is_reload) {
   strand_.stop();
   disk_.stop();
-  knowledge_file_.stop(is_reload ? std::optional{core_->ttls(strand_.now())} : std::nullopt);
+  snapshot_file_.stop(is_reload ? std::optional{core_->ttls(strand_.now())} : std::nullopt);
 }
 
 // --- Inputs ---
@@ -129,7 +129,7 @@ void agent_driver::reload(const edit_done& done) {
 }
 
 agent_driver::edit_done agent_driver::with_deadline(const edit_done& done) {
-  const auto timer = strand_.at(strand_.now() + node_protocol::disk_patience, [done] {
+  const auto timer = strand_.at(strand_.now() + node_protocol::disk_timeout, [done] {
     done(fail(errc::outcome_unknown,
               "the agent's disk hangs, so the change may not last; check the disk, and try again"));
   });
@@ -241,11 +241,11 @@ void agent_driver::apply_effects() {
   for (const auto& [links, content] : effects.messages) {
     for (const auto link : links) ports_.send(link, content);
   }
-  if (effects.knowledge) {
-    const auto& facts = effects.knowledge->facts;
+  if (effects.agent_snapshot) {
+    const auto& facts = effects.agent_snapshot->facts;
     if (facts && facts != current()->facts) take_notes(*facts);
-    current_.store(std::move(effects.knowledge), std::memory_order_release);
-    ports_.on_knowledge();
+    current_.store(std::move(effects.agent_snapshot), std::memory_order_release);
+    ports_.on_snapshot();
   }
   if (!effects.to_store.empty()) {
     disk_.post([this, changes = std::move(effects.to_store)] {

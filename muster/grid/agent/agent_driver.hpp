@@ -14,9 +14,9 @@
 #include <vector>
 #include "muster/grid/agent/check_guard.hpp"
 #include "muster/grid/agent/grid_notes.hpp"
-#include "muster/grid/agent/knowledge_file.hpp"
 #include "muster/grid/agent/script_checks.hpp"
 #include "muster/grid/agent/service_store.hpp"
+#include "muster/grid/agent/snapshot_file.hpp"
 #include "muster/grid/daemon/settings/agent_settings.hpp"
 #include "muster/grid/registry/probes/check_runner.hpp"
 #include "muster/grid/services/agents/agent.hpp"
@@ -47,7 +47,7 @@ class agent_driver {
     event_log& log;
     std::function<void(agents::link_id, const bytes&)> send;
     std::function<void(agents::link_id)> close;
-    std::function<void()> on_knowledge;  ///< called when the result of `current` has changed
+    std::function<void()> on_snapshot;  ///< called when the result of `current` has changed
     os::process_tools processes;
     std::function<uuid()> database;  ///< returns the id of the grid's database, to detect files of another grid
   };
@@ -71,7 +71,7 @@ class agent_driver {
   /// The `HOST:PORT` of the server agents that the agent knew before this start.
   [[nodiscard]] const std::vector<std::string>& former_servers() const noexcept { return found_notes_.servers; }
   /// Returns the agent's latest data. Never null.
-  [[nodiscard]] std::shared_ptr<const agents::knowledge> current() const noexcept {
+  [[nodiscard]] std::shared_ptr<const agents::agent_snapshot> current() const noexcept {
     return current_.load(std::memory_order_acquire);
   }
 
@@ -108,10 +108,10 @@ class agent_driver {
   const ports ports_;
   const os::state_file notes_file_{options_.directory / "grid", envelope::bare_form::text, ports_.database};
   const grid_notes found_notes_{grid_notes::load(notes_file_, ports_.log)};
-  std::atomic<std::shared_ptr<const agents::knowledge>> current_{std::make_shared<const agents::knowledge>()};
-  knowledge_file knowledge_file_{{.path = options_.directory / "knowledge", .database = ports_.database},
-                                 [this] { return current(); },
-                                 ports_.log};
+  std::atomic<std::shared_ptr<const agents::agent_snapshot>> current_{std::make_shared<const agents::agent_snapshot>()};
+  snapshot_file snapshot_file_{{.path = options_.directory / "knowledge", .database = ports_.database},
+                               [this] { return current(); },
+                               ports_.log};
   bool has_resumed_{false};
 
   std::mutex wants_mutex_;

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "muster/grid/agent/agent_driver.hpp"
-#include "muster/grid/front_end/dns/server/dns_door.hpp"
+#include "muster/grid/front_end/dns/server/dns_front_end.hpp"
 
 namespace muster::agent_runtime {
 

@@ -43,17 +43,17 @@ void machine_watch::look() {
 
 std::string machine_watch::metrics_text() const {
   const auto known = agent_.current();
-  metrics::agent_figures figures{.is_stale = !known->has_source,
-                                 .since_contact = known->has_source ? duration{} : os::now() - known->last_contact,
-                                 .disk_bytes = disk_bytes_,
-                                 .disk_free_bytes = disk_free_bytes_};
-  const auto& local = known->picture.local;
+  metrics::agent_counts counts{.is_stale = !known->has_source,
+                               .since_contact = known->has_source ? duration{} : os::now() - known->last_contact,
+                               .disk_bytes = disk_bytes_,
+                               .disk_free_bytes = disk_free_bytes_};
+  const auto& local = known->snapshot.local;
   const auto* of_host = catalog::worst_of(local.host->checks);
   const auto at_best = of_host != nullptr ? of_host->last.status : catalog::health::passing;
   for (const auto& stored : local.instances) {
-    ++figures.instances.at(static_cast<std::size_t>(std::max(at_best, stored.value.content->status())));
+    ++counts.instances.at(static_cast<std::size_t>(std::max(at_best, stored.value.content->status())));
   }
-  return to_prometheus_text(figures);
+  return to_prometheus_text(counts);
 }
 
 }  // namespace muster::agent_runtime

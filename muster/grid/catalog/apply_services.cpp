@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::size_t instances_max = 1'000'000;
 
-enum class keeper : std::uint8_t { database, agent };
+enum class registration_store : std::uint8_t { database, agent };
 
 /// Returns the address of the machine on which an instance runs. If the instance has a loopback address, which any
 /// machine could give, the caller's address is used.
@@ -59,14 +59,14 @@ struct service_applier {
   change_origin origin;
   std::uint64_t serial;
   std::vector<row>& rows;
-  keeper kept_by{keeper::database};
+  registration_store kept_by{registration_store::database};
   service_tables& stored{state_editor{current}.services()};
 
   result<void> operator()(const register_instance& edit) const {
     if (edit.wanted.instance.id.empty()) return check_rules(edit.wanted);
     const auto* existing = stored.find_instance(edit.wanted.instance.id);
     if (existing == nullptr) return store(edit.wanted);
-    if (kept_by == keeper::agent || machine_of(*existing) == machine_of(edit.wanted)) {
+    if (kept_by == registration_store::agent || machine_of(*existing) == machine_of(edit.wanted)) {
       return store(merged(*existing, edit));
     }
     if (has_failed(*existing)) return store(edit.wanted);
@@ -148,7 +148,7 @@ struct service_applier {
   [[nodiscard]] const registration* owner_named(std::string_view id) const {
     static const registration host_without_checks;
     const auto* found = stored.find_instance(id);
-    return found == nullptr && id.empty() && kept_by == keeper::agent ? &host_without_checks : found;
+    return found == nullptr && id.empty() && kept_by == registration_store::agent ? &host_without_checks : found;
   }
 
   static result<void> refuse_instance(std::string_view id) {
@@ -170,7 +170,7 @@ struct service_applier {
       if (auto valid = is_of_host ? check_rules(record.checks, /*instance_id=*/{}) : check_rules(record); !valid) {
         return valid;
       }
-      const bool is_at_agent = kept_by == keeper::agent;
+      const bool is_at_agent = kept_by == registration_store::agent;
       const auto limit = is_at_agent ? agent_instances_max : instances_max;
       if (existing == nullptr && stored.instances.size() >= limit) {
         return fail(errc::limit_exceeded,
@@ -205,8 +205,9 @@ result<void> apply_services(state& current, const change_services& change, chang
 
 result<void> apply_at_agent(state& current, const change_services& change, std::uint64_t serial,
                             std::vector<row>& rows) {
-  return std::visit(service_applier{current, change.time_ms, change_origin::proposal, serial, rows, keeper::agent},
-                    change.edit);
+  return std::visit(
+      service_applier{current, change.time_ms, change_origin::proposal, serial, rows, registration_store::agent},
+      change.edit);
 }
 
 bool repeats(const service_tables& stored, const service_edit& edit) {

@@ -31,7 +31,7 @@ bool is_registration(const node_protocol::command& command) {
 // retry.
 bool is_step_of_update(const node_protocol::command& command) {
   return std::holds_alternative<node_protocol::withdraw_server>(command) ||
-         std::holds_alternative<node_protocol::prove_server>(command);
+         std::holds_alternative<node_protocol::await_server_ready>(command);
 }
 
 error error_for_sent_request(const std::string& node, std::optional<node_presence> presence) {
@@ -41,9 +41,9 @@ error error_for_sent_request(const std::string& node, std::optional<node_presenc
   return {errc::outcome_unknown, fmt::format("node '{}' {}", node, reason)};
 }
 
-error error_for_unsent_request(const std::string& node, std::optional<node_presence> presence, bool is_moving) {
+error error_for_unsent_request(const std::string& node, std::optional<node_presence> presence, bool is_migrating) {
   const char* reason = presence == node_presence::silent ? "does not answer" : "is not active";
-  if (is_moving && presence != node_presence::silent) {
+  if (is_migrating && presence != node_presence::silent) {
     reason =
         "has not moved from IceGrid, or is down; to manage a node that is still in IceGrid, use icegridadmin with "
         "IceGrid's locator";
@@ -124,7 +124,7 @@ bool node_requests::advance(const std::string& node, pending_request& entry) {
   if (may_succeed && shared_.now < entry.deadline) return true;
   finish(std::move(entry.owner), failure_origin::unreachable,
          entry.is_sent ? error_for_sent_request(node, presence)
-                       : error_for_unsent_request(node, presence, shared_.settings.is_moving));
+                       : error_for_unsent_request(node, presence, shared_.settings.is_migrating));
   return false;
 }
 

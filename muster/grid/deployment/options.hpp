@@ -58,7 +58,7 @@ struct options {
   std::size_t requests_max{20'000};          ///< the limit of unanswered requests for each node
   std::size_t waiting_locates_max{100'000};  ///< the limit of locate requests that wait for a server to start
 
-  bool is_moving{false};  ///< a migration is in progress, so inactive nodes may still belong to IceGrid
+  bool is_migrating{false};  ///< a migration is in progress, so inactive nodes may still belong to IceGrid
 };
 
 }  // namespace muster::deployment

@@ -14,7 +14,7 @@ class consul_backend {
  public:
   struct freshness {
     duration since_contact{};  ///< time since this replica heard from the master, or this agent from a replica
-    bool is_stale{false};      ///< an agent has no usable replica, or a replica is outdated
+    bool is_stale{false};      ///< an agent has no usable replica, or a replica is stale
   };
 
   consul_backend() = default;
@@ -29,7 +29,7 @@ class consul_backend {
   /// Returns true if `current` has the data for the query, and false if it soon will. Fails if the data is unavailable.
   [[nodiscard]] virtual result<bool> can_answer(const consul::query& asked) = 0;
   /// Returns the current snapshot of the services. It is never null.
-  [[nodiscard]] virtual std::shared_ptr<const services::picture> current() = 0;
+  [[nodiscard]] virtual std::shared_ptr<const services::snapshot> current() = 0;
   [[nodiscard]] virtual freshness age() const = 0;
   /// Serves a consistent read: answers 200 once `current` includes every change that was acknowledged before this call.
   virtual void confirm(const api::responder& done) = 0;

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 #include "muster/grid/front_end/api/routes.hpp"
-#include "muster/grid/front_end/consul_door.hpp"
+#include "muster/grid/front_end/consul_front_end.hpp"
 #include "muster/grid/registry/probes/own_machine.hpp"
 
 namespace muster::front_end {

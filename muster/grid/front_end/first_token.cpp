@@ -49,7 +49,7 @@ result<std::string> read_or_create_token(const std::string& file) {
 bool needs_first_token(const registry::published_state& state, const std::string& file) {
   const auto& stored = state.view.state;
   return !file.empty() && state.accepts_changes &&
-         (stored.tokens().empty() || (state.past.is_just_restored && !has_known_token(file, stored)));
+         (stored.tokens().empty() || (state.origin.is_just_restored && !has_known_token(file, stored)));
 }
 
 void first_token::start() {
@@ -62,7 +62,9 @@ void first_token::attempt() {
     const bool is_starting = strand_.now() - started_at_ < std::chrono::seconds{10};
     return attempt_in(is_starting ? first_token_poll_at_start : first_token_retry_delay);
   }
-  if (state->past.awaits_role) return attempt_in(first_token_retry_delay);  // this replica may still become the master
+  if (state->origin.awaits_role) {
+    return attempt_in(first_token_retry_delay);  // this replica may still become the master
+  }
   const auto& file = replica_.first_token_file;
   if (name_.empty() && !state->view.state.tokens().empty()) {
     if (!needs_first_token(*state, file)) return;

@@ -21,12 +21,12 @@ result<bool> replica_backend::can_answer(const consul::query& /*asked*/) {
   return replica_.service.current()->knows_services;
 }
 
-std::shared_ptr<const services::picture> replica_backend::current() {
-  if (auto state = replica_.service.current(); state != pictured_) {
-    picture_ = std::make_shared<const services::picture>(picture_of(*state));
-    pictured_ = std::move(state);
+std::shared_ptr<const services::snapshot> replica_backend::current() {
+  if (auto state = replica_.service.current(); state != snapshot_source_) {
+    snapshot_ = std::make_shared<const services::snapshot>(snapshot_of(*state));
+    snapshot_source_ = std::move(state);
   }
-  return picture_;
+  return snapshot_;
 }
 
 void replica_backend::confirm(const api::responder& done) {
@@ -40,8 +40,8 @@ void replica_backend::confirm(const api::responder& done) {
 }
 
 void replica_backend::confirm_as_master(const api::responder& done) const {
-  replica_.service.barrier([done](const result<replication::serial>& proof) {
-    done(proof ? api::response{} : consul::refusal_of(proof.error()));
+  replica_.service.barrier([done](const result<replication::serial>& confirmed) {
+    done(confirmed ? api::response{} : consul::refusal_of(confirmed.error()));
   });
 }
 
@@ -92,14 +92,14 @@ void replica_backend::forward(const api::credentials& sender, const api::request
   // grants a full TTL. It fails if this replica is partitioned from a live master, which would let the check expire.
   // Answering twice is harmless: an exchange sends only its first response.
   const auto answer_alone = [&service = replica_.service, done] {
-    done(service.current()->is_cut_off
+    done(service.current()->is_partitioned
              ? api::to_response({errc::unavailable,
                                  "this replica does not reach the master; renew the TTL check at another replica"})
              : api::response{});
   };
-  const auto patience = strand_.at(strand_.now() + std::chrono::seconds{1}, answer_alone);
-  to_master_(sender, asked, [this, patience, answer_alone, done](const api::response& answer) {
-    strand_.cancel(patience);
+  const auto timer = strand_.at(strand_.now() + std::chrono::seconds{1}, answer_alone);
+  to_master_(sender, asked, [this, timer, answer_alone, done](const api::response& answer) {
+    strand_.cancel(timer);
     // Pass on the error of a master that is reachable but not writable. Such a master still confirms renewals unless
     // they change the check's status, so its error is final.
     const auto state = replica_.service.current();

@@ -19,15 +19,17 @@ class replica_backend final : public consul_backend {
 
   void admit(const api::credentials& sender, api::right needed, api::gatekeeper::admission_done done) override;
   [[nodiscard]] result<bool> can_answer(const consul::query& asked) override;
-  [[nodiscard]] std::shared_ptr<const services::picture> current() override;
+  [[nodiscard]] std::shared_ptr<const services::snapshot> current() override;
   [[nodiscard]] freshness age() const override {
-    return {replica_.service.roles().staleness(), replica_.service.current()->is_outdated};
+    return {replica_.service.roles().staleness(), replica_.service.current()->is_stale};
   }
   void confirm(const api::responder& done) override;
   void reload(const api::responder& done) override;
   void administer(const api::credentials& sender, const std::string& user, api::request asked,
                   const api::responder& done) override;
-  void start_service(const services::wake_request& wanted) override { replica_.service.waker().wake(wanted); }
+  void start_service(const services::wake_request& wanted) override {
+    replica_.service.on_demand_starter().wake(wanted);
+  }
   void edit(const api::credentials& sender, const std::string& user, api::request asked,
             const catalog::service_edit& wanted, const api::responder& done) override;
 
@@ -45,8 +47,8 @@ class replica_backend final : public consul_backend {
   os::strand& strand_;
   api::gatekeeper& gatekeeper_;
   const api::forwarder to_master_;
-  std::shared_ptr<const registry::published_state> pictured_;
-  std::shared_ptr<const services::picture> picture_;
+  std::shared_ptr<const registry::published_state> snapshot_source_;
+  std::shared_ptr<const services::snapshot> snapshot_;
 };
 
 }  // namespace muster::front_end

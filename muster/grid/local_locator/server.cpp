@@ -162,7 +162,7 @@ class threaded_server final : public server {
   void look_up(const call_pointer& call) {
     const auto grid = options_.grid();
     follow(grid->database);
-    if (!grid->hears_only_outdated()) return replicas_->pass_on(call);
+    if (!grid->hears_only_stale()) return replicas_->pass_on(call);
     if (answer_for_own_object(*call)) return;
     const auto pass_on = [this, call] { replicas_->pass_on(call); };
     is_for_adapter(call->request) ? servers_->locate(call, own_servers::search::with_activation, pass_on) : pass_on();
@@ -214,7 +214,7 @@ class threaded_server final : public server {
   }
 
   void take_answer(const call_pointer& call, const ice_answer& answer) {
-    if (answer.status == reply_status::unknown_exception && options_.grid()->hears_only_outdated()) {
+    if (answer.status == reply_status::unknown_exception && options_.grid()->hears_only_stale()) {
       if (const auto* known = answers_.find(call->request)) return call->answer({reply_status::ok, *known});
     }
     answers_.note(call->request, answer);

@@ -12,7 +12,7 @@ struct replica_contact {
   node_protocol::replica_address address;
   bool is_silent{false};  ///< the replica has sent nothing for `replica_silence_max`
   /// The replica lacks changes that this machine has seen, and that another replica may still have.
-  bool is_outdated{false};
+  bool is_stale{false};
 
   friend bool operator==(const replica_contact&, const replica_contact&) = default;
 };
@@ -26,12 +26,11 @@ struct grid_view {
 
   /// Whether at least one replica responds, and all responding replicas are stale. In that case the machine has newer
   /// information about its own servers than the replicas do.
-  [[nodiscard]] bool hears_only_outdated() const {
-    const auto hears = [this](bool is_outdated) {
-      return std::ranges::any_of(replicas,
-                                 [=](const auto& one) { return !one.is_silent && one.is_outdated == is_outdated; });
+  [[nodiscard]] bool hears_only_stale() const {
+    const auto hears = [this](bool is_stale) {
+      return std::ranges::any_of(replicas, [=](const auto& one) { return !one.is_silent && one.is_stale == is_stale; });
     };
-    return hears(/*is_outdated=*/true) && !hears(/*is_outdated=*/false);
+    return hears(/*is_stale=*/true) && !hears(/*is_stale=*/false);
   }
 
   friend bool operator==(const grid_view&, const grid_view&) = default;

@@ -58,10 +58,10 @@ TEST(hanging_files, a_start_behind_a_hanging_installation_fails_in_time_and_does
   plan.activation_timeout_s = 3;
   node.assign(plan);
   const auto start = node.ask(start_server{"s"});
-  const auto proof = node.ask(prove_server{"s"});
+  const auto readiness = node.ask(await_server_ready{"s"});
   node.advance_time(3s);
   EXPECT_EQ(node.outcome(start), server::stuck_text);
-  EXPECT_EQ(node.outcome(proof), server::stuck_text);
+  EXPECT_EQ(node.outcome(readiness), server::stuck_text);
   node.recover();
   EXPECT_EQ(node.take_steps(), "install");
 }
@@ -120,7 +120,7 @@ TEST(hanging_files, the_files_of_one_server_do_not_mark_the_disk_of_the_whole_no
   test_node node;
   node.hanging_step = "spawn";
   node.assign(test_plan(activation_mode::always));
-  node.advance_time(2 * disk_patience);
+  node.advance_time(2 * disk_timeout);
   EXPECT_FALSE(node.sent<report>(node.link).back().node.value().daemon.has_failing_disk());
 }
 
@@ -129,15 +129,15 @@ TEST(hanging_files, a_verdict_waits_only_2_s_for_the_output_even_if_the_server_k
   auto plan = test_plan(activation_mode::always);
   plan.communicators[0].properties.push_back({"Ice.StdErr", "/mount/s.err"});
   node.assign(plan);
-  const auto proof = node.ask(prove_server{"s"});
+  const auto readiness = node.ask(await_server_ready{"s"});
   node.end_process(/*exit_code=*/1);
   node.advance_time(1s);
   node.end_process(/*exit_code=*/1);
   EXPECT_EQ(node.take_steps(), "install spawn read spawn read");
   node.advance_time(999ms);
-  EXPECT_EQ(node.outcome(proof), "waits");
+  EXPECT_EQ(node.outcome(readiness), "waits");
   node.advance_time(1ms);
-  EXPECT_EQ(node.outcome(proof), "the process terminated with exit code 1");
+  EXPECT_EQ(node.outcome(readiness), "the process terminated with exit code 1");
 }
 
 TEST(hanging_files, the_deadline_of_a_read_does_not_outlive_its_removed_server) {

@@ -19,8 +19,8 @@ class host_watch {
     last_progress_ = now;
   }
 
-  [[nodiscard]] instant stuck_at(duration patience = node_protocol::disk_patience) const noexcept {
-    return open_ == 0 ? instant_never : last_progress_ + patience;
+  [[nodiscard]] instant stuck_at(duration timeout = node_protocol::disk_timeout) const noexcept {
+    return open_ == 0 ? instant_never : last_progress_ + timeout;
   }
 
  private:

@@ -15,8 +15,7 @@ std::set<std::string> keep_newer_servers(node_protocol::assignment& message, con
     if (grid.is_inherited(id) && application_of.contains(id) && !source.is_restored) return true;
     // Decide whether the node may have to keep its own plan for this server. A master that is not stale may drop a
     // server that does not have to run, but must not replace any server with an older version.
-    const bool matters =
-        source.is_outdated || application_of.contains(id) || (own.contains(id) && own.at(id).should_run);
+    const bool matters = source.is_stale || application_of.contains(id) || (own.contains(id) && own.at(id).should_run);
     return !matters || grid.is_known_to(source, id);
   });
   // Do not keep a server that the replica removes explicitly. Unlike a mere omission from the list, that is deliberate.
@@ -32,12 +31,12 @@ std::set<std::string> keep_newer_servers(node_protocol::assignment& message, con
     if (kept.erase(plan.id) == 0) unchanged.insert(plan.id);
   }
   std::erase_if(message.servers, [&](const descriptor::server_plan& plan) {
-    return kept.contains(plan.id) || (source.is_outdated && !own.contains(plan.id) && grid.has_dropped(plan.id));
+    return kept.contains(plan.id) || (source.is_stale && !own.contains(plan.id) && grid.has_dropped(plan.id));
   });
   std::map<std::string, std::string> applications;
   for (const auto& id : kept)
     applications[id] = own.contains(id) ? own.at(id).configured->application : application_of[id];
-  if (!source.is_outdated) grid.note_servers(message, unchanged, applications);
+  if (!source.is_stale) grid.note_servers(message, unchanged, applications);
   return kept;
 }
 

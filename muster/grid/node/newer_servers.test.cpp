@@ -64,14 +64,14 @@ class a_node_with_a_lost_change : public testing::Test {
   std::unique_ptr<test_node> node{std::make_unique<test_node>(options{.starts_without_replica = true})};
 };
 
-TEST_F(a_node_with_a_lost_change, tells_an_outdated_slave_what_its_promotion_would_lose) {
+TEST_F(a_node_with_a_lost_change, tells_a_stale_slave_what_its_promotion_would_lose) {
   node->connect(/*port=*/2, status_at(/*is_master=*/false, 7), /*session_timeout=*/{}, found_by::configuration, "b");
   EXPECT_EQ(told().history.serial, 9U);
   EXPECT_THAT(told().changed_servers, ElementsAre("s"));
-  EXPECT_TRUE(node->core.view().hears_only_outdated());
+  EXPECT_TRUE(node->core.view().hears_only_stale());
   node->receive(ping{{own_database, 1, 9}});
   EXPECT_EQ(told(), missing_changes{});
-  EXPECT_FALSE(node->core.view().hears_only_outdated());
+  EXPECT_FALSE(node->core.view().hears_only_stale());
 }
 
 TEST_F(a_node_with_a_lost_change, does_not_stop_its_program_for_a_master_that_was_not_forced) {
@@ -119,7 +119,7 @@ TEST_F(a_node_with_a_lost_change, does_not_hold_back_a_takeover) {
   EXPECT_EQ(node->take_steps(), "SIGTERM");
 }
 
-TEST_F(a_node_with_a_lost_change, boots_into_its_own_plans_beside_an_outdated_slave) {
+TEST_F(a_node_with_a_lost_change, boots_into_its_own_plans_beside_a_stale_slave) {
   boot();
   meet("b", /*port=*/2, status_at(/*is_master=*/false, 7), {program_plan("s", "old"), program_plan("removed")});
   EXPECT_EQ(node->take_steps(), "install spawn");
@@ -155,7 +155,7 @@ TEST_F(a_node_with_a_lost_change, and_no_plans_starts_no_older_version_until_it_
   EXPECT_EQ(node->take_steps(), "install spawn");
 }
 
-TEST_F(a_node_with_a_lost_change, and_no_plans_takes_an_unchanged_plan_from_an_outdated_slave) {
+TEST_F(a_node_with_a_lost_change, and_no_plans_takes_an_unchanged_plan_from_a_stale_slave) {
   boot_without_plans();
   meet("b", /*port=*/2, status_at(/*is_master=*/false, 7), {program_plan("s")});
   EXPECT_EQ(node->take_steps(), "install spawn");
@@ -223,7 +223,7 @@ TEST(a_host_that_hangs, is_reported_as_a_failing_disk) {
   node.connect(/*port=*/1);
   node.core.handle_message(node.link, assignment{.is_complete = true, .servers = {test_plan()}}, node.now);
   const auto unanswered = node.core.poll_ready(node.now).actions;
-  node.advance_time(disk_patience);
+  node.advance_time(disk_timeout);
   EXPECT_TRUE(node.sent<report>(node.link).back().node.value().daemon.has_failing_disk());
   for (const auto& action : unanswered) node.core.handle_action_done({action.server, action.ticket}, node.now);
   node.turn();

@@ -150,7 +150,7 @@ void node::receive(link_id link, node_protocol::assignment& message) {
   const auto& node_settings = shared_.settings.server_configuration;
   const auto own = message.is_complete ? own_plans(servers_, plans_, node_settings) : std::map<std::string, own_plan>{};
   const auto kept = keep_newer_servers(message, *source, own, node_settings, grid_);
-  if (!source->is_outdated) grid_.note_plans(message.servers, about.objects);
+  if (!source->is_stale) grid_.note_plans(message.servers, about.objects);
   const bool are_all_live = sessions_.version_of(link) < node_protocol::version_with_restarts;
   std::set<std::string> live{notice.live.begin(), notice.live.end()};
   std::set<std::string> reviewed{notice.reviewed.begin(), notice.reviewed.end()};

@@ -34,7 +34,7 @@ struct options {
   /// The grid to which the node belongs, as last stored on disk. Nullopt if the node is new, or if the operator has
   /// pointed it at another grid.
   std::optional<node_protocol::known_grid> grid{};
-  std::optional<node_protocol::known_grid> former_grid{};  ///< see `recollection::former_grid`
+  std::optional<node_protocol::known_grid> former_grid{};  ///< see `recovered_state::former_grid`
   std::vector<std::string> locator_addresses{};  ///< the configured locator addresses (`known_grid::configured`)
   bool starts_without_replica{false};            ///< run the stored plans if no replica assigns servers at startup
   std::vector<descriptor::server_plan> stored_plans{};  ///< the plans that were last stored for `grid` or `former_grid`

@@ -219,7 +219,7 @@ std::set<std::string> own_grid::noted_servers() const {
   return out;
 }
 
-node_protocol::missing_changes own_grid::missing_changes(const replication::comparison& found, bool is_outdated) const {
+node_protocol::missing_changes own_grid::missing_changes(const replication::comparison& found, bool is_stale) const {
   using replication::shortfall;
   node_protocol::missing_changes out;
   const bool lacks = found.shortfall != shortfall::none && found.shortfall != shortfall::given_up;
@@ -237,7 +237,7 @@ node_protocol::missing_changes own_grid::missing_changes(const replication::comp
   if (!lacks) return out;
   // Send the servers' adapter, object and service names to a stale replica of another term, because it may remain the
   // only replica that clients can reach. A lagging slave does not need them, because it will catch up.
-  const bool needs_names = is_outdated && !found.has_same_terms();
+  const bool needs_names = is_stale && !found.has_same_terms();
   for (const auto& [id, serial] : current_->servers->changed_at) {
     if (serial <= found.fork.value() || serial == inherited_serial) continue;
     if (out.changed_servers.size() < node_protocol::missing_changes::names_max) out.changed_servers.push_back(id);

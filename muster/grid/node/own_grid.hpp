@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "muster/grid/lineage/comparison.hpp"
-#include "muster/grid/node/file_keeper.hpp"
 #include "muster/grid/node/protocol/known_grid.hpp"
+#include "muster/grid/node/state_file_writer.hpp"
 
 namespace muster::grid_node {
 
@@ -18,7 +18,7 @@ namespace muster::grid_node {
 struct authority {
   /// The replica that assigns the servers is stale, but may still catch up. Until then, none of its changes are new to
   /// the node.
-  bool is_outdated{false};
+  bool is_stale{false};
   /// The replica that assigns the servers lacks the changes after this serial, and no operator has discarded them.
   std::uint64_t known_up_to{std::numeric_limits<std::uint64_t>::max()};
   std::uint64_t seen_up_to{0};  ///< the last serial that the node had seen before this assignment
@@ -81,7 +81,7 @@ class own_grid {
   [[nodiscard]] bool keeps_servers() const { return current_ && current_->servers && !current_->servers->kept.empty(); }
   /// Builds the message that tells a replica which changes it lacks. `found` is the result of `compare_with`.
   [[nodiscard]] node_protocol::missing_changes missing_changes(const replication::comparison& found,
-                                                               bool is_outdated) const;
+                                                               bool is_stale) const;
 
   /// The names of the grid's known replicas, except the replica `name` and those that its `status` lists as active.
   [[nodiscard]] std::vector<std::string> replicas_apart_from(const std::string& name,
@@ -107,7 +107,7 @@ class own_grid {
   std::optional<node_protocol::known_grid> current_;
   /// Maps a replica's name to the foreign database that now answers at that replica's address.
   std::map<std::string, uuid> replaced_;
-  file_keeper file_;
+  state_file_writer file_;
   std::uint64_t stored_serial_{0};
 };
 

@@ -1,7 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "muster/grid/node/recollection.hpp"
+#include "muster/grid/node/recovered_state.hpp"
 #include "muster/grid/node/test_node.hpp"
 
 namespace muster::grid_node {

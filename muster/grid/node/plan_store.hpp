@@ -4,7 +4,7 @@
 #include <set>
 #include <string>
 
-#include "muster/grid/node/file_keeper.hpp"
+#include "muster/grid/node/state_file_writer.hpp"
 
 namespace muster::grid_node {
 
@@ -32,7 +32,7 @@ class plan_store {
 
  private:
   context& shared_;
-  file_keeper file_;
+  state_file_writer file_;
   plan_map plans_;
   uuid database_;  ///< the database to which `plans_` belong; none until plans are loaded or assigned
   instant due_at_{instant_never};

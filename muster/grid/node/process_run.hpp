@@ -93,7 +93,7 @@ struct process_run {
   [[nodiscard]] bool hold_until_identified(const registration& command, const caller& requester);
 
   [[nodiscard]] bool lacks_properties_of(const shared_plan& desired) const noexcept {
-    return is_running() && !is_outdated && (running_plan != desired || delivery.repeats);
+    return is_running() && !needs_restart && (running_plan != desired || delivery.repeats);
   }
   void deliver_properties(const shared_plan& desired);
   /// Explains why the running process lacks its changed properties; empty if it has them. A process without an
@@ -129,7 +129,7 @@ struct process_run {
   property_delivery delivery;
   check_results checks;
 
-  bool is_outdated{false};  ///< the process must stop: the plan has changed, or its data is to be erased
+  bool needs_restart{false};  ///< the process must stop: the plan has changed, or its data is to be erased
   /// The process has deactivated a required adapter (`has_server_lifetime`), so it seems to be shutting itself down.
   /// This is only a guess, so the node still asks the process to exit when it needs the server to stop.
   bool is_stopping_itself{false};

@@ -106,7 +106,7 @@ void replica_sessions::handle(link_id link, const node_protocol::welcome& messag
   peer.name = message.replica;
   if (is_stranger(message.status) && !follow_stranger(peer, message)) return;
   peer.status = message.status;
-  if (dismiss_if_outdated_copy(peer)) return;
+  if (dismiss_if_stale_copy(peer)) return;
   peer.status = {};
   // A new node joins the grid as soon as a configured replica answers. If it waited for its list of servers, a replica
   // of another grid could answer first at one of the listed replicas' addresses.
@@ -170,9 +170,9 @@ std::optional<authority> replica_sessions::accept(link_id link, const node_proto
     return std::nullopt;
   }
   if (!message.is_complete) follow_source(peer);
-  if (!message.is_complete && (awaits_complete_assignment_ || was_source_outdated_)) return std::nullopt;
+  if (!message.is_complete && (awaits_complete_assignment_ || was_source_stale_)) return std::nullopt;
   const auto found = grid_.compare_with(peer.status);
-  authority granted{.is_outdated = is_outdated(peer), .seen_up_to = grid_.history().serial};
+  authority granted{.is_stale = is_stale(peer), .seen_up_to = grid_.history().serial};
   granted.is_restored = std::ranges::any_of(peer.status.terms, &node_protocol::term_start::is_begun_by_copy);
   const bool has_history = !grid_.history().terms.empty();  // false if the node has just joined this database
   // `compare_with` ignores missing changes that were made on a restored database and never replicated. Count them as
@@ -180,14 +180,14 @@ std::optional<authority> replica_sessions::accept(link_id link, const node_proto
   const bool lacks_changes = found.shortfall == shortfall::none
                                  ? granted.is_restored && found.fork.value() < granted.seen_up_to
                                  : found.shortfall != shortfall::given_up;
-  if (granted.is_outdated || lacks_changes) granted.known_up_to = found.fork.value();
-  granted.overrules = !granted.is_outdated && (has_history ? found.overrules : has_forced_master(peer.status));
+  if (granted.is_stale || lacks_changes) granted.known_up_to = found.fork.value();
+  granted.overrules = !granted.is_stale && (has_history ? found.overrules : has_forced_master(peer.status));
   awaits_complete_assignment_ = false;
-  was_source_outdated_ = granted.is_outdated;
+  was_source_stale_ = granted.is_stale;
   if (applied_position_ && applied_position_->database != message.log_position.database) latest_term_ = 0;
   latest_term_ = std::max(latest_term_, chosen_term_of(peer.status));
   applied_position_ = message.log_position;
-  if (!granted.is_outdated) grid_.set_history(peer.status, /*concerns_servers=*/true);
+  if (!granted.is_stale) grid_.set_history(peer.status, /*concerns_servers=*/true);
   if (shared_.settings.traces_replicas) {
     shared_.effects.events.push_back(event{severity::info, "servers_assigned"}
                                          .with("replica", peer.name)
@@ -226,7 +226,7 @@ void replica_sessions::advance() {
   choose_source();
   for (auto& [endpoints, peer] : replicas_) {
     if (peer.is_open && is_stranger(peer.status)) dismiss(peer, peer.status.log_position.database);
-    if (peer.is_open) dismiss_if_outdated_copy(peer);
+    if (peer.is_open) dismiss_if_stale_copy(peer);
   }
   search_if_due();
 }
@@ -247,7 +247,7 @@ void replica_sessions::close(replica& peer, const std::string& reason) {
   if (source_ == peer.link) source_.reset();
   shared_.effects.closed_links.push_back(*std::exchange(peer.link, std::nullopt));
   shared_.tell_agent({session_kind::closed, shared_.effects.closed_links.back()});
-  peer.is_open = peer.is_named = peer.is_silent = peer.is_outdated = false;
+  peer.is_open = peer.is_named = peer.is_silent = peer.is_stale = false;
   peer.silent_at = instant_never;
   peer.last_told = {};
   peer.status = {};
@@ -276,7 +276,7 @@ void replica_sessions::search_soon() {
 
 void replica_sessions::search_if_due() {
   if (shared_.now < search_at_) return;
-  const bool has_master = hears_source() && replica_of(*source_).status.is_master && !was_source_outdated_;
+  const bool has_master = hears_source() && replica_of(*source_).status.is_master && !was_source_stale_;
   shared_.effects.wants_search = true;
   if (has_master && !replica_of(*source_).members.empty()) shared_.effects.members = grid_.replicas();
   for (const auto& [endpoints, peer] : replicas_) {
@@ -308,13 +308,13 @@ bool replica_sessions::follow_stranger(replica& peer, const node_protocol::welco
   const auto& database = message.status.log_position.database;
   grid_.note_stranger(message.status);
   if (peer.is_named) grid_.note_configured_stranger(message.replica, database);
-  auto keepers = grid_.replicas_not_replaced(database);
+  auto holders = grid_.replicas_not_replaced(database);
   for (const auto& [endpoints, other] : replicas_) {
-    if (other.is_open && !is_stranger(other.status) && std::ranges::count(keepers, other.name) == 0) {
-      keepers.push_back(other.name);
+    if (other.is_open && !is_stranger(other.status) && std::ranges::count(holders, other.name) == 0) {
+      holders.push_back(other.name);
     }
   }
-  if (peer.is_named && keepers.empty()) {
+  if (peer.is_named && holders.empty()) {
     grid_.join_with_servers(database);
     return true;
   }
@@ -323,15 +323,15 @@ bool replica_sessions::follow_stranger(replica& peer, const node_protocol::welco
     // Advise the operator to overwrite the empty grid, not the one with data. A grid with serial 1 counts as empty,
     // because that change only created its first token.
     const bool is_own_grid_empty = grid_.history().serial <= 1 && message.status.log_position.serial > 1;
-    const auto& emptied = is_own_grid_empty ? keepers.front() : message.replica;
-    const auto& source = is_own_grid_empty ? message.replica : keepers.front();
+    const auto& emptied = is_own_grid_empty ? holders.front() : message.replica;
+    const auto& source = is_own_grid_empty ? message.replica : holders.front();
     const auto text = fmt::format(
         "node '{0}' belongs to the grid of replica '{2}' (database {1}), but its locator also leads to replica '{3}' "
         "of another grid (database {4}); "
         "if '{5}' has lost its data, start it once with --initdb-from-replica {6} and a locator or --join that "
         "names '{6}'; if another grid has taken that address, remove it from the node's locator or --join; to move "
         "the node instead, stop it and run `muster nodes leave {7}` on its machine",
-        facts.name, *grid_.database(), fmt::join(keepers, "', '"), message.replica, database, emptied, source,
+        facts.name, *grid_.database(), fmt::join(holders, "', '"), message.replica, database, emptied, source,
         facts.data_directory);
     complain_about(peer, text);
   }
@@ -340,27 +340,27 @@ bool replica_sessions::follow_stranger(replica& peer, const node_protocol::welco
 }
 
 std::vector<std::string> replica_sessions::replicas_that_may_be_ahead_of(const replica& peer) const {
-  auto keepers = grid_.replicas_apart_from(peer.name, peer.status);
+  auto holders = grid_.replicas_apart_from(peer.name, peer.status);
   // If the list is empty, add the master that the node follows. `peer` may be a restored or cloned copy of that master
   // with the same name, in which case the call above has omitted the master.
   const auto* source = source_ && source_ != peer.link ? find(*source_) : nullptr;
-  if (keepers.empty() && source != nullptr && source->status.is_master) keepers.push_back(source->name);
-  return keepers;
+  if (holders.empty() && source != nullptr && source->status.is_master) holders.push_back(source->name);
+  return holders;
 }
 
-bool replica_sessions::dismiss_if_outdated_copy(replica& peer) {
+bool replica_sessions::dismiss_if_stale_copy(replica& peer) {
   const auto found = grid_.compare_with(peer.status);
   const bool has_gone_back = found.relation == replication::relation::behind && peer.status.is_master &&
                              !peer.is_open && found.fork.value() < peer.serial_due;
   if (found.shortfall != shortfall::by_copy && !has_gone_back) return false;
-  const auto keepers = replicas_that_may_be_ahead_of(peer);
-  if (keepers.empty()) return false;
+  const auto holders = replicas_that_may_be_ahead_of(peer);
+  if (holders.empty()) return false;
   complain_about(
       peer,
       fmt::format(
           "node '{0}' keeps following replica '{1}' instead of '{2}', because '{2}' runs on a restored or cloned "
           "database that lacks later changes; stop that copy, or restart it with --force to discard those changes",
-          shared_.settings.facts.name, fmt::join(keepers, "', '"), peer.name));
+          shared_.settings.facts.name, fmt::join(holders, "', '"), peer.name));
   close(peer, "the replica runs on a restored or cloned database that lacks later changes");
   peer.deadline = shared_.now + retry_delay_max;
   return true;
@@ -399,7 +399,7 @@ void replica_sessions::learn_replicas_from(const replica& peer) {
   grid_.add_replicas(peer.status.replicas);
 }
 
-bool replica_sessions::is_outdated(const replica& peer) const {
+bool replica_sessions::is_stale(const replica& peer) const {
   const auto found = grid_.compare_with(peer.status);
   switch (found.shortfall) {
     case shortfall::none:
@@ -431,12 +431,12 @@ void replica_sessions::review(replica& peer) {
   const auto found = grid_.compare_with(peer.status);
   // A slave gets each change just after its master, so it is stale only if it still lags at its next message.
   const auto due = std::exchange(peer.serial_due, grid_.history().serial);
-  const bool is_late = found.fork.value() < due && is_outdated(peer);
-  if (std::exchange(peer.is_outdated, is_late) != is_late) {
-    shared_.tell_agent({is_late ? session_kind::outdated : session_kind::believed, *peer.link});
+  const bool is_late = found.fork.value() < due && is_stale(peer);
+  if (std::exchange(peer.is_stale, is_late) != is_late) {
+    shared_.tell_agent({is_late ? session_kind::stale : session_kind::believed, *peer.link});
   }
   complain_about_master(peer);
-  auto missing = grid_.missing_changes(found, peer.is_outdated);
+  auto missing = grid_.missing_changes(found, peer.is_stale);
   if (peer.version < node_protocol::version_with_kept_names) missing.kept_names.clear();
   if (peer.version < node_protocol::version_with_kept_fingerprints) missing.kept_fingerprints.clear();
   if (peer.version < node_protocol::version_with_missing_changes || missing == peer.last_told) return;
@@ -448,35 +448,35 @@ void replica_sessions::review(replica& peer) {
 // this node.
 void replica_sessions::complain_about_master(const replica& peer) {
   const auto is_current_master = [](const auto& entry) {
-    return entry.second.is_open && entry.second.status.is_master && !entry.second.is_outdated;
+    return entry.second.is_open && entry.second.status.is_master && !entry.second.is_stale;
   };
   const auto is_master = [](const auto& entry) { return entry.second.status.is_master; };
   if (std::ranges::any_of(replicas_, is_current_master) || std::ranges::none_of(replicas_, is_master)) {
     if (std::exchange(complains_about_master_, false)) complain(/*text=*/{});
   } else if (peer.status.is_master) {
     complains_about_master_ = true;
-    const auto keepers = replicas_that_may_be_ahead_of(peer);
-    const auto keeper = keepers.empty() ? std::string{"the master that made those changes"}
-                                        : fmt::format("replica '{}'", fmt::join(keepers, "', '"));
+    const auto holders = replicas_that_may_be_ahead_of(peer);
+    const auto holder = holders.empty() ? std::string{"the master that made those changes"}
+                                        : fmt::format("replica '{}'", fmt::join(holders, "', '"));
     complain_about(
         peer,
         fmt::format(
             "node '{0}' takes no updates from master '{2}', because '{2}' lacks changes that the node has seen; bring "
             "back {1}, or keep '{2}' and restart it with --force, which discards those changes and the programs that "
             "they deployed",
-            shared_.settings.facts.name, keeper, peer.name));
+            shared_.settings.facts.name, holder, peer.name));
   }
 }
 
 void replica_sessions::follow_source(const replica& peer) {
   if (peer.link != source_ || awaits_complete_assignment_ || !may_be_source(peer)) return;
   const auto found = grid_.compare_with(peer.status);
-  awaits_complete_assignment_ = was_source_outdated_
-                                    ? !is_outdated(peer)
+  awaits_complete_assignment_ = was_source_stale_
+                                    ? !is_stale(peer)
                                     : found.shortfall != shortfall::none || (found.overrules && grid_.keeps_servers());
   if (awaits_complete_assignment_) {
     shared_.effects.messages.push_back({*source_, node_protocol::subscription{/*is_wanted=*/true}});
-  } else if (!was_source_outdated_) {
+  } else if (!was_source_stale_) {
     grid_.set_history(peer.status, /*concerns_servers=*/false);
   }
 }
@@ -551,7 +551,7 @@ instant replica_sessions::next_deadline() const noexcept {
 std::vector<replica_contact> replica_sessions::contacts() const {
   std::vector<replica_contact> out;
   for (const auto& [endpoints, peer] : replicas_) {
-    if (peer.link && peer.is_open) out.push_back({{peer.name, peer.internal_proxy}, peer.is_silent, peer.is_outdated});
+    if (peer.link && peer.is_open) out.push_back({{peer.name, peer.internal_proxy}, peer.is_silent, peer.is_stale});
   }
   return out;
 }

@@ -89,7 +89,7 @@ class replica_sessions {
 
     instant silent_at{instant_never};
     bool is_silent{false};
-    bool is_outdated{false};
+    bool is_stale{false};
     node_protocol::missing_changes last_told{};
   };
 
@@ -110,13 +110,11 @@ class replica_sessions {
   [[nodiscard]] std::vector<std::string> replicas_that_may_be_ahead_of(const replica& peer) const;
   /// Closes the link if `peer` runs on a restored or cloned database that lacks changes, and another replica may still
   /// have those changes. Returns whether it closed the link.
-  bool dismiss_if_outdated_copy(replica& peer);
+  bool dismiss_if_stale_copy(replica& peer);
   /// Whether the replica is stale: it lacks changes that are not lost for good, because it may still catch up or
   /// another replica may have them.
-  [[nodiscard]] bool is_outdated(const replica& peer) const;
-  [[nodiscard]] bool is_believed_master(const replica& peer) const {
-    return peer.status.is_master && !is_outdated(peer);
-  }
+  [[nodiscard]] bool is_stale(const replica& peer) const;
+  [[nodiscard]] bool is_believed_master(const replica& peer) const { return peer.status.is_master && !is_stale(peer); }
   /// Call it when the replica has sent its history. Tells the agent whether the replica is stale, and tells the replica
   /// which changes it lacks.
   void review(replica& peer);
@@ -150,7 +148,7 @@ class replica_sessions {
   /// meanwhile belong to an earlier subscription, and are ignored.
   bool awaits_complete_assignment_{false};
   /// Whether the assigning replica was stale when it last sent the complete list of servers.
-  bool was_source_outdated_{false};
+  bool was_source_stale_{false};
   std::optional<node_protocol::position> applied_position_;
   /// The highest term (see `chosen_term_of`) of any replica of this database that has assigned the node's servers.
   std::uint64_t latest_term_{0};

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "muster/grid/node/file_keeper.hpp"
+#include "muster/grid/node/state_file_writer.hpp"
 
 namespace muster::grid_node {
 
@@ -25,7 +25,7 @@ class revocation_store {
  private:
   context& shared_;
   trust::revocations list_;
-  file_keeper file_;
+  state_file_writer file_;
   std::set<link_id> unanswered_;
 };
 

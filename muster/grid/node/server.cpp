@@ -77,13 +77,13 @@ void server::review(bool is_live) {
 }
 
 void server::require_new_process() {
-  if (run_ && run_->running_plan) run_->is_outdated = true;
+  if (run_ && run_->running_plan) run_->needs_restart = true;
   if (is_running() && has_mode(activation_mode::manual) && stop_waiters_.empty()) is_start_requested_ = true;
   adapters().clear();
 }
 
 void server::remove_data(std::string service) {
-  if (run_ && run_->running_plan && uses_data(*run_->running_plan, service)) run_->is_outdated = true;
+  if (run_ && run_->running_plan && uses_data(*run_->running_plan, service)) run_->needs_restart = true;
   data_to_erase_.insert(std::move(service));
 }
 
@@ -101,8 +101,8 @@ void server::advance() {
   const bool awaits_spawn = is_start_requested_ && !run_;
   start_deadline_ = awaits_spawn ? std::min(start_deadline_, shared_.now + activation_timeout()) : instant_never;
   if (is_stuck()) release_callers();
-  if (state() == server_state::deactivating || state() == server_state::activating) proof_.note_restart();
-  proof_.advance(proof_.is_pending() ? proof_verdict() : std::nullopt, is_assigned());
+  if (state() == server_state::deactivating || state() == server_state::activating) readiness_.note_restart();
+  readiness_.advance(readiness_.is_pending() ? readiness_verdict() : std::nullopt, is_assigned());
   if (step_ == step::none && state() != server_state::deactivating) take_next_step();
 }
 
@@ -119,11 +119,11 @@ void server::handle_deadlines() {
   if (now < run_->deadline) return;
   run_->deadline = instant_never;
   if (!run_->is_running()) {
-    run_->stuck_at = now + patience();  // even SIGKILL does not end a process that waits for some file systems
+    run_->stuck_at = now + action_timeout();  // even SIGKILL does not end a process that waits for some file systems
     return run_->kill();
   }
   if (!run_->registered.may_lack_one) return time_out_activation();
-  run_->is_outdated = is_start_requested_ = true;
+  run_->needs_restart = is_start_requested_ = true;
 }
 
 void server::time_out_activation() {
@@ -150,7 +150,9 @@ void server::time_out_activation() {
 void server::release_callers() {
   const error cause{errc::outcome_unknown, stuck_text};
   fail_start({errc::timed_out, stuck_text});
-  if (proof_.is_pending() && !is_active()) proof_.advance(fail(errc::unavailable, "{}", stuck_text), is_assigned());
+  if (readiness_.is_pending() && !is_active()) {
+    readiness_.advance(fail(errc::unavailable, "{}", stuck_text), is_assigned());
+  }
   const auto release = [&](caller& one) {
     if (one.link != local_link || one.request != 0) shared_.answer(std::exchange(one, {local_link}), fail(cause));
   };
@@ -163,7 +165,7 @@ void server::stop_if_due() {
   if (!is_running() || step_ == step::spawning) return;
   // Callers that still wait for the activation get a new process after the stop.
   if (!start_waiters_.empty()) is_start_requested_ = true;
-  run_->stop(/*is_listed=*/!proof_.is_withdrawn() && !shared_.drained_at);
+  run_->stop(/*is_listed=*/!readiness_.is_withdrawn() && !shared_.drained_at);
 }
 
 void server::take_next_step() {
@@ -248,7 +250,7 @@ void server::finish_spawn(const action_done& done) {
 }
 
 void server::check_activation() {
-  if (!is_running() || is_active() || run_->pid == 0 || run_->is_outdated || !stop_waiters_.empty()) return;
+  if (!is_running() || is_active() || run_->pid == 0 || run_->needs_restart || !stop_waiters_.empty()) return;
   if (!run_->has_all_registrations(/*incoming=*/nullptr)) return;
   run_->deadline = instant_never;
   run_->activation_time = shared_.now;
@@ -282,7 +284,7 @@ void server::record_failure(std::string cause) {
   const read_error_output read{installed_.mapped_plan, history_.last_start.error_offset};
   const auto output_ticket = has_account && has_output ? effects_.call_remote(read) : 0;
   health_.record_failure(*run_, std::move(cause), output_ticket, /*is_disabled=*/disabled_until_.has_value());
-  proof_.note_failure();
+  readiness_.note_failure();
 }
 
 void server::forget_failures() {
@@ -294,7 +296,7 @@ void server::forget_failures() {
 
 void server::disable_after_failure() {
   const auto period = shared_.settings.disable_on_failure;
-  if (period == duration{} || !is_enabled() || !run_->running_plan || run_->is_outdated) return;
+  if (period == duration{} || !is_enabled() || !run_->running_plan || run_->needs_restart) return;
   disabled_until_ = period < duration{} ? instant_never : shared_.now + period;
   effects_.log(severity::warning, "server_disabled").with("message", may_start().error().message);
 }
@@ -345,7 +347,7 @@ void server::handle(const call_done& done) {
   record_failure("it failed its check: " + run_->checks.failure);
   history_.ends.add(shared_.wall_clock_ms(), "a forced stop after a failed health check");
   run_->deactivation_timeout = health_.stop_timeout_of_failed(*run_);
-  run_->is_outdated = is_start_requested_ = true;
+  run_->needs_restart = is_start_requested_ = true;
 }
 
 void server::handle(const process_replaced& replaced) {
@@ -358,7 +360,7 @@ void server::handle(const process_replaced& replaced) {
   effects_.log(severity::warning, "server_left_over")
       .with("pid", run_->pid)
       .with("message", "the program has exited, so the node stops the processes that it left behind");
-  run_->is_outdated = true;
+  run_->needs_restart = true;
 }
 
 void server::handle(const process_ended& ended) {
@@ -393,14 +395,14 @@ void server::handle(const process_ended& ended) {
 
 void server::become_inactive() {
   if (!stop_waiters_.empty()) restart_backoff_.reset();
-  if (run_->running_plan && !run_->is_outdated) delay_restart();
+  if (run_->running_plan && !run_->needs_restart) delay_restart();
   if (const auto& held = run_->registered.held) {
     shared_.answer(
         held->requester,
         fail(errc::not_found, "the process of server '{}' exited before its registration was complete", effects_.id));
   }
   history_.adapters = std::move(run_->registered.ever_seen);
-  if (state() == server_state::deactivating) proof_.note_restart();
+  if (state() == server_state::deactivating) readiness_.note_restart();
   run_->set_state(server_state::inactive);
   run_.reset();
   for (const auto& requester : std::exchange(stop_waiters_, {})) shared_.answer(requester, {});
@@ -410,12 +412,12 @@ void server::become_inactive() {
 
 instant server::next_deadline() const noexcept {
   const auto if_ahead = [&](instant time) { return time > shared_.now ? time : instant_never; };
-  // If a rollout waits for this server to be healthy (`prove_server`), wake up once it has been active for
+  // If a rollout waits for this server to be healthy (`await_server_ready`), wake up once it has been active for
   // `server_start_period`. After that, each result of a health check may end the rollout's wait.
-  const auto proven_at =
-      proof_.is_pending() && is_active() ? *run_->activation_time + server_start_period : instant_never;
+  const auto ready_at =
+      readiness_.is_pending() && is_active() ? *run_->activation_time + server_start_period : instant_never;
   return std::min({run_ ? std::min(run_->next_deadline(), health_.next_deadline(*run_)) : instant_never,
-                   proof_.next_deadline(), if_ahead(proven_at), if_ahead(shared_.drained_at.value_or(instant_never)),
+                   readiness_.next_deadline(), if_ahead(ready_at), if_ahead(shared_.drained_at.value_or(instant_never)),
                    restart_at_.value_or(instant_never), disabled_until_.value_or(instant_never), if_ahead(stuck_at()),
                    if_ahead(health_.output_deadline())});
 }
@@ -423,14 +425,15 @@ instant server::next_deadline() const noexcept {
 instant server::stuck_at() const noexcept {
   // Never give up on a spawn before its deadline. The node might exit, and the process might still start.
   if (step_ == step::spawning) return run_->stuck_at;
-  return std::min({effects_.actions->stuck_at(patience()), start_deadline_, run_ ? run_->stuck_at : instant_never});
+  return std::min(
+      {effects_.actions->stuck_at(action_timeout()), start_deadline_, run_ ? run_->stuck_at : instant_never});
 }
 
-std::optional<result<void>> server::proof_verdict() const {
+std::optional<result<void>> server::readiness_verdict() const {
   if (!desired_plan_) return may_start();
   if (is_disabled_ || shared_.drained_at) return result<void>{};
   if (held_plan_) return result<void>{fail(errc::unavailable, "{}", install_failure())};
-  if (proof_.has_failed() || state() == server_state::activation_timed_out) return health_.failure_verdict();
+  if (readiness_.has_failed() || state() == server_state::activation_timed_out) return health_.failure_verdict();
   if (auto allowed = may_start(); !allowed) return allowed;
   if (!run_ && !is_start_requested_) {
     return result<void>{fail(errc::unavailable, "{}",
@@ -452,7 +455,7 @@ node_protocol::server_status server::status() const {
   snapshot.condition = {.started_at_ms = history_.started_at_ms,
                         .starts = history_.starts,
                         .install_failure = held_plan_ ? install_failure() : installed_.reported_failure,
-                        .is_withdrawn = proof_.is_withdrawn()};
+                        .is_withdrawn = readiness_.is_withdrawn()};
   if (step_ == step::installing && is_stuck()) snapshot.condition.install_failure = stuck_text;
   health_.describe(run_, snapshot);
   if (run_ && !history_.start_warning.empty()) {
@@ -476,7 +479,7 @@ std::string server::install_failure() const {
 }
 
 bool server::is_settled() const noexcept {
-  if (run_ && (run_->is_outdated || !run_->delivery.tickets.empty())) return false;
+  if (run_ && (run_->needs_restart || !run_->delivery.tickets.empty())) return false;
   if (state() == server_state::activating && run_->lacks_properties_of(desired_plan_)) return false;
   const bool changes_files = step_ != step::none && step_ != step::spawning;
   return installed_.plan == desired_plan_ && !changes_files && data_to_erase_.empty();

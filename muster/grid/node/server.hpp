@@ -10,8 +10,8 @@
 
 #include "muster/grid/node/backoff.hpp"
 #include "muster/grid/node/process_run.hpp"
+#include "muster/grid/node/readiness_gate.hpp"
 #include "muster/grid/node/server_health.hpp"
-#include "muster/grid/node/server_proof.hpp"
 
 namespace muster::grid_node {
 
@@ -65,7 +65,7 @@ class server {
   void handle(const node_protocol::register_adapter& command, const caller& requester);
   void handle(const node_protocol::register_process& command, const caller& requester);
   void handle(const node_protocol::withdraw_server& command, const caller& requester);
-  void handle(const node_protocol::prove_server& command, const caller& requester);
+  void handle(const node_protocol::await_server_ready& command, const caller& requester);
 
   void handle(const action_done& done);
   void handle(const call_done& done);
@@ -127,7 +127,7 @@ class server {
     std::int64_t started_at_ms{0};
     std::uint32_t starts{0};
     std::string start_warning{};
-    node_protocol::unplanned_ends ends{};
+    node_protocol::unexpected_exits ends{};
     std::set<std::string> adapters{};  ///< all adapters that the last process has registered
     /// Until this time, an inactive server rejects the registration of an adapter that is not in `adapters`, because it
     /// may be a delayed one from the process that has exited.
@@ -161,8 +161,9 @@ class server {
   [[nodiscard]] result<void> may_start() const;
   [[nodiscard]] result<void> set_adapter(const node_protocol::register_adapter& command);
   [[nodiscard]] const descriptor::adapter_plan* find_adapter(const std::string& id) const;
-  /// Whether the server has started and is healthy, as the answer to `prove_server`. Nullopt while that is undecided.
-  [[nodiscard]] std::optional<result<void>> proof_verdict() const;
+  /// Whether the server has started and is healthy, as the answer to `await_server_ready`. Nullopt while that is
+  /// undecided.
+  [[nodiscard]] std::optional<result<void>> readiness_verdict() const;
 
   [[nodiscard]] server_state state() const noexcept { return run_ ? run_->state : server_state::inactive; }
   [[nodiscard]] bool is_running() const noexcept { return run_ && run_->is_running(); }
@@ -173,7 +174,7 @@ class server {
   [[nodiscard]] bool wants_start() const noexcept;
   /// Whether the current process must stop. Call it only while there is a process.
   [[nodiscard]] bool must_stop() const noexcept {
-    return run_->is_outdated || shared_.is_stopping || !stop_waiters_.empty() ||
+    return run_->needs_restart || shared_.is_stopping || !stop_waiters_.empty() ||
            shared_.now >= shared_.drained_at.value_or(instant_never);
   }
   [[nodiscard]] auto& adapters() noexcept { return run_ ? run_->registered.adapters : foreign_adapters_; }
@@ -182,8 +183,8 @@ class server {
     return timeout_or_default(desired_plan_ ? desired_plan_->activation_timeout_s : 0);
   }
   /// How long one action may take. An installation may have to change the owner of a large directory tree.
-  [[nodiscard]] duration patience() const noexcept {
-    return std::max(node_protocol::disk_patience, activation_timeout());
+  [[nodiscard]] duration action_timeout() const noexcept {
+    return std::max(node_protocol::disk_timeout, activation_timeout());
   }
   [[nodiscard]] duration timeout_or_default(std::int32_t seconds) const noexcept;
 
@@ -218,7 +219,7 @@ class server {
   backoff restart_backoff_;
   std::optional<instant> restart_at_;  ///< the earliest restart of a server with the activation mode `always`
   server_health health_{effects_};
-  server_proof proof_{shared_};
+  readiness_gate readiness_{shared_};
 };
 
 }  // namespace muster::grid_node

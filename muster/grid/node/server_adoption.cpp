@@ -47,7 +47,7 @@ bool server::adopt(const found_server& directory) {
 }
 
 bytes server::describe_for_successor() const {
-  if (!is_running() || run_->is_outdated) return {};
+  if (!is_running() || run_->needs_restart) return {};
   node_protocol::running_server out{.started_plan = *run_->started_plan,
                                     .running_plan = *run_->running_plan,
                                     .assigned_properties = assigned_properties_,

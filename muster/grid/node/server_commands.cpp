@@ -144,7 +144,7 @@ void server::handle(const node_protocol::register_adapter& command, const caller
 result<void> server::set_adapter(const node_protocol::register_adapter& command) {
   const auto* adapter = find_adapter(command.adapter);
   if (adapter != nullptr && run_) run_->registered.ever_seen.insert(adapter->id);
-  if (run_ && (!is_running() || run_->is_outdated)) return {};  // Do not publish endpoints that are about to close.
+  if (run_ && (!is_running() || run_->needs_restart)) return {};  // Do not publish endpoints that are about to close.
   if (adapter == nullptr) return fail(errc::not_found, "server '{}' has no adapter '{}'", effects_.id, command.adapter);
 
   if (command.proxy.is_null()) {
@@ -216,11 +216,11 @@ void server::handle(const node_protocol::register_process& command, const caller
 
 void server::handle(const node_protocol::withdraw_server& command, const caller& requester) {
   const auto delay = is_running() ? std::clamp<duration>(command.delay, {}, std::chrono::hours{24}) : duration{};
-  proof_.withdraw(requester, delay);
+  readiness_.withdraw(requester, delay);
 }
 
-void server::handle(const node_protocol::prove_server& /*command*/, const caller& requester) {
-  proof_.prove(requester);
+void server::handle(const node_protocol::await_server_ready& /*command*/, const caller& requester) {
+  readiness_.await_ready(requester);
   if (!is_running()) is_start_requested_ = true;
 }
 

@@ -32,8 +32,8 @@ class server_health {
   void take_error_output(const call_done& done);
   void reset_failure_count() noexcept;
 
-  /// The last failure, as the answer to `prove_server`. Nullopt while the server's error output is being read, so that
-  /// the replica gets the output before the answer, but only until `output_deadline`.
+  /// The last failure, as the answer to `await_server_ready`. Nullopt while the server's error output is being read, so
+  /// that the replica gets the output before the answer, but only until `output_deadline`.
   [[nodiscard]] std::optional<result<void>> failure_verdict() const;
   [[nodiscard]] instant output_deadline() const noexcept { return output_ticket_ != 0 ? output_due_at_ : instant{}; }
   /// Whether an active process passes its check. Nullopt while that is undecided.

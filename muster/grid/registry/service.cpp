@@ -24,7 +24,7 @@ service::service(const service_options& options, const ports& dependencies, std:
       on_services_changed_{dependencies.on_services_changed},
       on_other_database_{dependencies.on_other_database},
       audit_{dependencies.strand, dependencies.audit},
-      ends_{audit_, dependencies.wall_clock_ms()},
+      exits_{audit_, dependencies.wall_clock_ms()},
       observers_{options.observer_queue_max,
                  {dependencies.strand, dependencies.log, dependencies.metrics,
                   [this](session::session_id id) { return sessions_.is_open(id); }}},
@@ -33,7 +33,7 @@ service::service(const service_options& options, const ports& dependencies, std:
                metrics_, dependencies.arbiter},
               options.replica_trace,
               seed},
-      publisher_{{options.instance_name, options.own_report, options.services, options.nodes.is_moving},
+      publisher_{{options.instance_name, options.own_report, options.services, options.nodes.is_migrating},
                  {dependencies.strand, driver_, dependencies.log, dependencies.wall_clock_ms}},
       nodes_{dependencies.strand,
              dependencies.log,
@@ -49,18 +49,18 @@ service::service(const service_options& options, const ports& dependencies, std:
           options.services,
           {dependencies.strand, current_, audit_, dependencies.prober, std::bind_front(&service::propose_here, this),
            std::bind_front(&replication_driver::barrier, &driver_), dependencies.wall_clock_ms, inspections_}},
-      waker_{dependencies.strand, current_, nodes_, dependencies.log},
+      starter_{dependencies.strand, current_, nodes_, dependencies.log},
       agents_{name_,
               options.services,
               options.arbiter_endpoints,
               options.nodes.session_timeout,
               dependencies.roster,
-              {dependencies.strand, dependencies.log, publisher_, nodes_, waker_, dependencies.wall_clock_ms}},
+              {dependencies.strand, dependencies.log, publisher_, nodes_, starter_, dependencies.wall_clock_ms}},
       trust_{dependencies.trust,
              {dependencies.strand, dependencies.log, audit_, current_,
               std::bind_front(&registry::publisher::known_views, &publisher_), nodes_, agents_.roster(),
               dependencies.wall_clock_ms}},
-      registrar_{{name_, options.dynamic_registration, options.nodes.is_moving},
+      registrar_{{name_, options.dynamic_registration, options.nodes.is_migrating},
                  {dependencies.strand, driver_, current_, nodes_, dependencies.peers, dependencies.log, audit_,
                   trust_.machines(), std::bind_front(&service::propose_here, this)}},
       roles_{{dependencies.strand, driver_, publisher_, dependencies.peers, audit_,
@@ -159,10 +159,10 @@ void service::turn() {
     listener_.on_serving();
   }
   serve_observers();
-  ends_.turn(current()->nodes.servers, current()->view.state, now);
+  exits_.turn(current()->nodes.servers, current()->view.state, now);
   audit_.tick(now);
   strand_.wake_at(std::min({driver_.next_deadline(), sessions_.next_deadline(), nodes_.next_deadline(),
-                            audit_.next_deadline(), ends_.next_deadline(), allocations_->next_deadline(),
+                            audit_.next_deadline(), exits_.next_deadline(), allocations_->next_deadline(),
                             instances_.monitor().next_deadline(), agents_.next_deadline(), roles_.next_deadline(),
                             trust_.next_deadline(), reported_problems_.next_deadline()}));
 }
@@ -173,9 +173,9 @@ void service::follow_role() {
     const auto former = std::exchange(served_database_, database);
     if (!former.is_none()) on_other_database_(former, database);
   }
-  if (awaits_founding_ != replica.awaits_founding()) {
-    awaits_founding_ = !awaits_founding_;
-    listener_.on_awaits_founding(awaits_founding_);
+  if (awaits_bootstrap_ != replica.awaits_bootstrap()) {
+    awaits_bootstrap_ = !awaits_bootstrap_;
+    listener_.on_awaits_bootstrap(awaits_bootstrap_);
     publisher_.republish();
   }
 }

@@ -11,19 +11,19 @@
 #include "muster/grid/daemon/metrics/registry_metrics.hpp"
 #include "muster/grid/registry/clients/observer_registry.hpp"
 #include "muster/grid/registry/clients/session_registry.hpp"
-#include "muster/grid/registry/nodes/end_recorder.hpp"
+#include "muster/grid/registry/nodes/exit_recorder.hpp"
 #include "muster/grid/registry/nodes/node_registry.hpp"
 #include "muster/grid/registry/nodes/registrar.hpp"
 #include "muster/grid/registry/replica/publisher.hpp"
 #include "muster/grid/registry/replica/replica_inspections.hpp"
 #include "muster/grid/registry/replica/replica_metrics.hpp"
 #include "muster/grid/registry/replica/replication_inbox.hpp"
-#include "muster/grid/registry/replica/role_keeper.hpp"
+#include "muster/grid/registry/replica/role_commands.hpp"
 #include "muster/grid/registry/replica/transport.hpp"
 #include "muster/grid/registry/services/agent_registry.hpp"
 #include "muster/grid/registry/services/instance_registry.hpp"
 #include "muster/grid/registry/state/audit_trail.hpp"
-#include "muster/grid/registry/trust/trust_keeper.hpp"
+#include "muster/grid/registry/trust/revocation_tracker.hpp"
 #include "muster/grid/services/problems/problem_selection.hpp"
 
 namespace muster::registry {
@@ -55,9 +55,9 @@ class listener {
 
   /// The replica has a database and has completed its start, so the process may open the client endpoints. Called once.
   virtual void on_serving() = 0;
-  /// Called when the replica starts or stops waiting for the grid to be bootstrapped (`replica::awaits_founding`).
+  /// Called when the replica starts or stops waiting for the grid to be bootstrapped (`replica::awaits_bootstrap`).
   /// While it waits, the other replicas must be able to reach it.
-  virtual void on_awaits_founding(bool /*awaits*/) {}
+  virtual void on_awaits_bootstrap(bool /*awaits*/) {}
   /// The process must exit. If the replica was asked to shut down, `reason` is empty. Otherwise the replica cannot
   /// serve correctly any more, and `reason` says why and what to do.
   virtual void on_exit_required(std::string reason) = 0;
@@ -123,12 +123,12 @@ class service {
   [[nodiscard]] executor& strand() const noexcept { return strand_; }
   [[nodiscard]] registry::publisher& publisher() noexcept { return publisher_; }
   [[nodiscard]] replication_inbox& inbox() noexcept { return inbox_; }
-  [[nodiscard]] registry::waker& waker() noexcept { return waker_; }
+  [[nodiscard]] registry::on_demand_starter& on_demand_starter() noexcept { return starter_; }
   [[nodiscard]] session_registry& sessions() noexcept { return sessions_; }
   [[nodiscard]] allocations& allocation_service() noexcept { return *allocations_; }
   [[nodiscard]] registrar& registrations() noexcept { return registrar_; }
-  [[nodiscard]] trust_keeper& trust() noexcept { return trust_; }
-  [[nodiscard]] role_keeper& roles() noexcept { return roles_; }
+  [[nodiscard]] revocation_tracker& trust() noexcept { return trust_; }
+  [[nodiscard]] role_commands& roles() noexcept { return roles_; }
   [[nodiscard]] node_registry& nodes() noexcept { return nodes_; }
   [[nodiscard]] instance_registry& instances() noexcept { return instances_; }
   [[nodiscard]] agent_registry& agents() noexcept { return agents_; }
@@ -176,7 +176,7 @@ class service {
   std::function<void(uuid, uuid)> on_other_database_;
 
   audit_trail audit_;
-  end_recorder ends_;
+  exit_recorder exits_;
   observer_registry observers_;
   replica_metrics metrics_;
   replication_driver driver_;
@@ -188,18 +188,18 @@ class service {
   session_registry sessions_;
   std::unique_ptr<allocations> allocations_;
   instance_registry instances_;
-  registry::waker waker_;
+  registry::on_demand_starter starter_;
   agent_registry agents_;
-  trust_keeper trust_;
+  revocation_tracker trust_;
   registrar registrar_;
-  role_keeper roles_;
+  role_commands roles_;
   problems::problem_selection reported_problems_;
   bool accepts_deployments_;
   std::uint64_t announced_index_{0};  ///< the service view's version at the last `on_services_changed_`
 
   uuid served_database_;
   stage stage_{stage::starting_empty};
-  bool awaits_founding_{false};
+  bool awaits_bootstrap_{false};
   bool is_stopped_{false};
 };
 

@@ -18,7 +18,7 @@ namespace muster::replication {
 /// The operator's settings for one replica, and the limits of the protocol.
 struct options {
   std::string name;                      ///< unique among the replicas; not empty
-  replication::role role{role::master};  ///< the role at startup, unless the database has an `appointment`
+  replication::role role{role::master};  ///< the role at startup, unless the database has an `persisted_role`
   bytes endpoints;                       ///< how others reach this replica, encoded by the registry
   /// Turns encoded endpoints into text for log messages. The messages show endpoints because an old master and its
   /// successor may have the same name. If this function is not set, the messages omit the endpoints.

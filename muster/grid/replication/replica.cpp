@@ -481,15 +481,15 @@ bool replica::can_acknowledge(instant now) const {
   return accepts_changes() && state_->shipper.active_count() >= shared.options.active_slaves_min &&
          (!shared.storage_refusal || shared.storage_refusal->at < now - refusal_memory);
 }
-bool replica::is_outdated() const noexcept {
+bool replica::is_stale() const noexcept {
   return current_phase() == phase::stepped_down || better_replica() || state_->shared.higher_term;
 }
 const std::optional<self_description>& replica::better_replica() const noexcept { return state_->redirect.target(); }
-bool replica::is_cut_off() const noexcept {
+bool replica::is_partitioned() const noexcept {
   const auto* const slave = state_->machine.in<following>();
   return slave != nullptr && slave->is_partitioned();
 }
-bool replica::awaits_founding() const noexcept { return state_->awaits_bootstrap; }
+bool replica::awaits_bootstrap() const noexcept { return state_->awaits_bootstrap; }
 instant replica::last_contact() const noexcept { return state_->shared.memory.last_contact; }
 bool replica::has_queued_proposals() const noexcept {
   return state_->own_leader() != nullptr && state_->own_leader()->has_queued_proposals();
@@ -506,7 +506,7 @@ std::optional<peer_id> replica::slave_peer(std::string_view name) const { return
 std::map<std::string, std::string> replica::recent_refusals(instant now) const {
   return state_->shipper.recent_refusals(now);
 }
-std::map<std::string, std::string> replica::open_disputes(instant now) const {
+std::map<std::string, std::string> replica::open_conflicts(instant now) const {
   return state_->divergences.current(now);
 }
 bool replica::is_just_restored() const {

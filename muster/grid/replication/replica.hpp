@@ -117,7 +117,7 @@ class replica {
   /// each other so far, because each may know only the other's client endpoints.
   void handle_listening(instant now);
   /// Reports that a node has seen a later term than this master's. Passing no `evidence` clears the report. A node's
-  /// report is not enough to depose a master, so the master only searches for its successor, and `is_outdated` returns
+  /// report is not enough to depose a master, so the master only searches for its successor, and `is_stale` returns
   /// true meanwhile.
   void handle_later_term(std::optional<std::string> evidence, instant now);
   void handle_tick(instant now);
@@ -146,14 +146,14 @@ class replica {
   /// Whether this replica accepts changes, has enough active slaves, and its store has not recently rejected a change.
   [[nodiscard]] bool can_acknowledge(instant now) const;
   /// Whether this replica knows that it may lack changes. If so, it must not answer a client with "not found".
-  [[nodiscard]] bool is_outdated() const noexcept;
-  /// The more up-to-date replica that clients should use; see `redirect_target`. Set only while `is_outdated` is true.
+  [[nodiscard]] bool is_stale() const noexcept;
+  /// The more up-to-date replica that clients should use; see `redirect_target`. Set only while `is_stale` is true.
   [[nodiscard]] const std::optional<self_description>& better_replica() const noexcept;
   /// Whether the arbiter's record shows a live master that this replica cannot reach.
-  [[nodiscard]] bool is_cut_off() const noexcept;
+  [[nodiscard]] bool is_partitioned() const noexcept;
   /// Whether this replica waits for a bootstrap: it is empty, the arbiter (if any) has no record, and no replica with
   /// data has been seen. The replica must stay reachable meanwhile, so that the others can learn that it is empty.
-  [[nodiscard]] bool awaits_founding() const noexcept;
+  [[nodiscard]] bool awaits_bootstrap() const noexcept;
   /// When a master last counted this replica as an active slave.
   [[nodiscard]] instant last_contact() const noexcept;
   /// Whether there are queued proposals, whose effects the published state does not show yet.
@@ -173,7 +173,7 @@ class replica {
   /// On a master: the replicas that it has recently refused as slaves, as a map from replica name to reason.
   [[nodiscard]] std::map<std::string, std::string> recent_refusals(instant now) const;
   /// The replicas whose data or role conflicts with this replica's, as a map from replica name to explanation.
-  [[nodiscard]] std::map<std::string, std::string> open_disputes(instant now) const;
+  [[nodiscard]] std::map<std::string, std::string> open_conflicts(instant now) const;
   /// Whether the database was recently restored or copied. That is so if this process became master on such a database,
   /// or if an earlier process did and no change has been made since.
   [[nodiscard]] bool is_just_restored() const;

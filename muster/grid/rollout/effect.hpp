@@ -23,7 +23,7 @@ enum class action : std::uint8_t {
   withdraw,         ///< takes the servers out of load balancing, and waits for `time`
   reinstate,        ///< puts withdrawn servers back into load balancing, even before `time` has passed
   restart,
-  prove,        ///< starts the server if necessary, and puts it back into load balancing once it is healthy
+  await_ready,  ///< starts the server if necessary, and puts it back into load balancing once it is healthy
   observe,      ///< fails unless the server stays healthy for `time`
   read_output,  ///< always fails, with `message` followed by the last lines of the server's output
 };

@@ -16,7 +16,7 @@ constexpr duration node_return_time = std::chrono::seconds{15};
 /// How long a rollout waits for nodes or instances that it needs to keep a service available.
 constexpr duration node_return_time_max = std::chrono::minutes{5};
 /// A node reports a failing disk within this time.
-constexpr duration disk_report_time = node_protocol::disk_patience + std::chrono::seconds{6};
+constexpr duration disk_report_time = node_protocol::disk_timeout + std::chrono::seconds{6};
 /// How often the rollout rechecks the health of the other servers while a server is out of load balancing. Checking
 /// after each change of the grid would slow a busy master.
 constexpr duration withdrawal_watch_interval = std::chrono::milliseconds{200};
@@ -53,7 +53,7 @@ void machine::handle_request(goal wanted, const std::string& user) {
   if (direction_ == direction::back) return;
   turn_back(fmt::format("'{}' cancelled the rollout", user));
   // Start the undo now instead of waiting for the end of these phases, which can take minutes.
-  if (phase_ == phase::proving || phase_ == phase::observing || phase_ == phase::awaiting_spare) advance();
+  if (phase_ == phase::awaiting_ready || phase_ == phase::observing || phase_ == phase::awaiting_spare) advance();
 }
 
 void machine::handle_outcome(std::uint64_t ticket, const result<void>& outcome) {
@@ -146,8 +146,8 @@ void machine::conclude_phase(const result<void>& outcome) {
     case phase::awaiting_safety: return decide_to_resume();
     case phase::reviewing: return repeat_open_step();
     case phase::awaiting_turn_to_repeat:
-      if (has_turned() || may_leave_out(record_, step_.index, grid_)) return prove_server();
-      if (grid_.server(step_.server).pid != record_.steps[step_.index].stopped_pid) return prove_server();
+      if (has_turned() || may_leave_out(record_, step_.index, grid_)) return await_server_ready();
+      if (grid_.server(step_.server).pid != record_.steps[step_.index].stopped_pid) return await_server_ready();
       if (!find_step_obstacle(step_.server, record_, changes_, grid_)) return request(phase::restarting, restart);
       --record_.switched;
       withdrawn_.push_back(step_.server);
@@ -166,15 +166,15 @@ void machine::conclude_phase(const result<void>& outcome) {
     case phase::switching:
       if (!outcome) return conclude_step(outcome);
       if (record_.is_restart()) return request(phase::restarting, restart);
-      return has_turned() ? advance() : prove_server();
+      return has_turned() ? advance() : await_server_ready();
     case phase::restarting:
-      if (outcome) return prove_server();
+      if (outcome) return await_server_ready();
       // The node is being reloaded and has forgotten the request, so resume the rollout instead of failing the step.
       if (grid_.node(grid_.server(step_.server).node) == node_state::awaited) return resume();
       return request(phase::reading_output, {.what = action::read_output,
                                              .subjects = {step_.server},
                                              .message = step_.server + ": " + outcome.error().message});
-    case phase::proving:
+    case phase::awaiting_ready:
       if (!outcome || direction_ == direction::back || record_.stable_time == duration{}) return conclude_step(outcome);
       return request(phase::observing,
                      {.what = action::observe, .subjects = {step_.server}, .time = record_.stable_time});
@@ -234,13 +234,13 @@ bool machine::is_step_running() const noexcept {
 }
 
 bool machine::has_step_switched() const noexcept {
-  return phase_ == phase::switching || phase_ == phase::restarting || phase_ == phase::proving ||
+  return phase_ == phase::switching || phase_ == phase::restarting || phase_ == phase::awaiting_ready ||
          phase_ == phase::observing;
 }
 
 bool machine::is_server_out_of_service() const noexcept {
   return phase_ == phase::withdrawing || phase_ == phase::switching || phase_ == phase::restarting ||
-         phase_ == phase::proving;
+         phase_ == phase::awaiting_ready;
 }
 
 bool machine::is_ending() const noexcept {
@@ -258,8 +258,8 @@ disruption machine::pending_disruption() const {
   }
   disruption out{disruption::kind::restart};
   // Count an updated server as unavailable during its observation period, because it may still fail and be rolled back.
-  const bool is_unproven = phase_ == phase::observing && !record_.is_restart();
-  if (is_server_out_of_service() || is_unproven) out.servers.insert(step_.server);
+  const bool is_readiness_unknown = phase_ == phase::observing && !record_.is_restart();
+  if (is_server_out_of_service() || is_readiness_unknown) out.servers.insert(step_.server);
   for (std::size_t index = 0; index < record_.switched && is_updating(); ++index) {
     const auto& step = record_.steps[index];
     if (step.is_test_postponed() && !grid_.server(step.server).is_disabled) out.servers.insert(step.server);
@@ -294,7 +294,7 @@ void machine::decide_to_resume() {
   // After a failover, skip nodes that are down instead of failing, because the former master's node may be one of them.
   const bool may_omit_nodes = record_.was_taken_over || skips_down_nodes(record_);
   if (direction_ == direction::forward) (void)leave_out_down_nodes(record_, may_omit_nodes, grid_);
-  // Wait until the nodes have applied the stored steps. Otherwise `proving` could test the old process.
+  // Wait until the nodes have applied the stored steps. Otherwise `awaiting_ready` could test the old process.
   request(phase::reviewing, {action::review_progress});
 }
 
@@ -302,13 +302,13 @@ void machine::repeat_open_step() {
   for (std::size_t index = 0; index + 1 < record_.switched; ++index) {
     const auto server = grid_.server(record_.steps[index].server);
     if (server.is_reported) {
-      proven_.emplace(record_.steps[index].server, server.is_faulty ? "" : server.last_failure_id);
+      found_ready_.emplace(record_.steps[index].server, server.is_faulty ? "" : server.last_failure_id);
     }
   }
   const auto way = record_.is_restart() ? direction::forward : direction_;
   if (record_.switched == (way == direction::back ? record_.steps.size() : 0)) return advance();
   open_step(way == direction::back ? record_.switched : record_.switched - 1, way);
-  record_.is_restart() ? await(phase::awaiting_turn_to_repeat) : prove_server();
+  record_.is_restart() ? await(phase::awaiting_turn_to_repeat) : await_server_ready();
 }
 
 // --- Steps ---
@@ -336,7 +336,7 @@ void machine::advance() {
     // Reopen the server's step. The open step is always the last of the switched ones.
     std::swap(record_.steps[*due_test], record_.steps[record_.switched - 1]);
     open_step(record_.switched - 1, direction::forward);
-    return prove_server();
+    return await_server_ready();
   }
   if (record_.is_restart() && !(goes_forward && has_next_step())) return end_restart();
   if (must_wait_for_spare()) {
@@ -391,7 +391,7 @@ void machine::conclude_check(const result<void>& checked) {
     return is_forward ? advance() : interrupt({errc::conflict, cause_.message});
   }
   if (has_turned() || grid_.is_busy(step_.application) || find_due_test() || find_next_obstacle()) return advance();
-  if (!must_prove()) return switch_server();
+  if (!must_await_ready()) return switch_server();
   withdrawn_.push_back(step_.server);
   const auto delay = record_.steps[step_.index].failures.empty() ? record_.delay : duration{};
   request(phase::withdrawing, {.what = action::withdraw, .subjects = {step_.server}, .time = delay});
@@ -404,15 +404,16 @@ void machine::switch_server() {
   request(phase::switching, {action::store_progress});
 }
 
-void machine::prove_server() {
+void machine::await_server_ready() {
   record_.steps[step_.index].begin_test();
-  must_prove() ? request(phase::proving, {.what = action::prove, .subjects = {step_.server}}) : conclude_step({});
+  must_await_ready() ? request(phase::awaiting_ready, {.what = action::await_ready, .subjects = {step_.server}})
+                     : conclude_step({});
 }
 
 void machine::conclude_step(const result<void>& verdict) {
   const auto server = grid_.server(step_.server);
   if (verdict) {
-    if (server.is_reported) proven_.emplace(step_.server, server.last_failure_id);
+    if (server.is_reported) found_ready_.emplace(step_.server, server.last_failure_id);
     postpone_test_if_disabled(step_.index);
     return advance();
   }
@@ -457,13 +458,13 @@ void machine::note_failure(std::size_t index, const std::string& message) {
 
 std::optional<machine::step_failure> machine::find_late_failure() const {
   for (std::size_t index = 0; index < record_.switched; ++index) {
-    const auto proof = proven_.find(record_.steps[index].server);
-    if (proof == proven_.end()) continue;
-    const auto server = grid_.server(proof->first);
-    const bool has_crashed = server.last_failure_id != proof->second && !server.last_failure.empty();
+    const auto ready = found_ready_.find(record_.steps[index].server);
+    if (ready == found_ready_.end()) continue;
+    const auto server = grid_.server(ready->first);
+    const bool has_crashed = server.last_failure_id != ready->second && !server.last_failure.empty();
     const auto& cause = has_crashed ? server.last_failure : server.check_failure;
     if (cause.empty()) continue;
-    return step_failure{index, fmt::format("server '{}' has failed after its update: {}", proof->first, cause)};
+    return step_failure{index, fmt::format("server '{}' has failed after its update: {}", ready->first, cause)};
   }
   return std::nullopt;
 }

@@ -114,7 +114,7 @@ class machine {
     withdrawing,
     switching,
     restarting,
-    proving,
+    awaiting_ready,
     observing,
     reading_output,
     withdrawing_removed,
@@ -155,7 +155,7 @@ class machine {
   void check_server();
   void conclude_check(const result<void>& checked);
   void switch_server();
-  void prove_server();
+  void await_server_ready();
   void conclude_step(const result<void>& verdict);
   void complete_update();
   void end_restart();
@@ -188,7 +188,9 @@ class machine {
   /// Whether a rollback has begun while a forward step was in progress.
   [[nodiscard]] bool has_turned() const noexcept { return step_.way != direction_; }
   [[nodiscard]] bool is_updating() const { return direction_ == direction::forward && !record_.is_restart(); }
-  [[nodiscard]] bool must_prove() const { return record_.is_restart() || grid_.should_run(record_.steps[step_.index]); }
+  [[nodiscard]] bool must_await_ready() const {
+    return record_.is_restart() || grid_.should_run(record_.steps[step_.index]);
+  }
   [[nodiscard]] bool is_doubtful() const { return !has_operator_ && grid_.may_lack_steps(record_); }
 
   record record_;
@@ -211,8 +213,8 @@ class machine {
   bool has_operator_{false};
   std::size_t stored_step_count_{0};
   direction last_stored_direction_{direction_};
-  std::vector<std::string> withdrawn_;         ///< servers that may be out of load balancing, and have not been stopped
-  std::map<std::string, std::string> proven_;  ///< each server's `last_failure_id` when its step succeeded
+  std::vector<std::string> withdrawn_;  ///< servers that may be out of load balancing, and have not been stopped
+  std::map<std::string, std::string> found_ready_;  ///< each server's `last_failure_id` when its step succeeded
   error cause_{};  ///< the error to report after the phase `awaiting_disk_report` or `interrupting`
   std::string failure_on_way_back_;
   std::string wait_reason_;

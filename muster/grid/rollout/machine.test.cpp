@@ -80,7 +80,7 @@ TEST_F(rollout_of_two, a_node_that_dies_during_a_check_does_not_interrupt_the_wa
   EXPECT_EQ(grid_.summary(), "failed b1");
 }
 
-TEST_F(rollout_of_two, an_undo_does_not_wait_for_a_proof_and_ignores_its_outcome) {
+TEST_F(rollout_of_two, an_undo_does_not_wait_for_readiness_and_ignores_its_outcome) {
   grid_.begin();
   grid_.run("prove a");
   grid_.master->handle_request(goal::undo, "ann");

@@ -130,7 +130,7 @@ class scripted_grid final : public grid_view {
     auto& one = servers.at(id);
     EXPECT_TRUE(one.is_withdrawn || !server(id).serves) << id << " stops while clients find it";
     one.version = version;
-    one.is_withdrawn = true;  // until its proof
+    one.is_withdrawn = true;  // until it is ready
     if (version != 0) ++one.starts;
   }
 
@@ -159,7 +159,7 @@ class scripted_grid final : public grid_view {
         case action::withdraw: servers.at(id).is_withdrawn = true; break;
         case action::reinstate: servers.at(id).is_withdrawn = false; break;
         case action::restart: replace_process(id, 1); break;
-        case action::prove:
+        case action::await_ready:
           if (!server(id).serves) return fail(errc::conflict, "{} fails", id);
           servers.at(id).is_withdrawn = false;
           break;

@@ -61,7 +61,7 @@ const catalog::host* view::find_host(std::string_view name) const {
 }
 
 bool view::has(std::string_view name) const {
-  return find(name) != nullptr || outlines.get(in_lower_case(name)) != nullptr;
+  return find(name) != nullptr || summaries.get(in_lower_case(name)) != nullptr;
 }
 
 std::uint64_t view::index_of(std::string_view name) const {

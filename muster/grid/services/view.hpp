@@ -119,12 +119,12 @@ struct service {
 
 /// A service's name and tags, without its instances. An agent has this for every service, even for those that it does
 /// not subscribe to.
-struct outline {
+struct service_summary {
   std::string name{};
   std::vector<std::string> tags{};  ///< sorted
   bool is_claimed{false};           ///< the name is reserved for a deployed service
 
-  friend bool operator==(const outline&, const outline&) = default;
+  friend bool operator==(const service_summary&, const service_summary&) = default;
 };
 
 /// A self-registered instance that is left out of the view, because its name or id is reserved for a deployed one.
@@ -143,7 +143,7 @@ struct view {
   std::uint64_t absence_index{1};  ///< the version reported for unknown services; rises when a service is removed
   services::claims claims{};       ///< the reserved names and ids; no instance in `by_name` conflicts with them
   catalog::named_map<std::shared_ptr<const catalog::host>> hosts{};  ///< by name in lower case
-  catalog::named_map<outline> outlines{};                            ///< by name in lower case; empty at a replica
+  catalog::named_map<service_summary> summaries{};                   ///< by name in lower case; empty at a replica
   /// An index from each machine (`instance::machine`) to its instances. An entry is replaced whenever its instance
   /// changes.
   catalog::named_map<catalog::named_map<place>> by_machine{};

@@ -138,13 +138,13 @@ void view_editor::set_host(std::string_view name, const std::shared_ptr<const ca
   view_.hosts.erase(key);
 }
 
-void view_editor::set_outline(std::string_view name, const outline* known) {
+void view_editor::set_summary(std::string_view name, const service_summary* known) {
   const auto key = in_lower_case(name);
-  const auto* before = view_.outlines.get(key);
+  const auto* before = view_.summaries.get(key);
   if (before != nullptr && known != nullptr ? *before == *known : before == known) return;
   view_.catalog_index = ++view_.index;
-  if (known != nullptr) return view_.outlines.put(key, *known);
-  view_.outlines.erase(key);
+  if (known != nullptr) return view_.summaries.put(key, *known);
+  view_.summaries.erase(key);
 }
 
 }  // namespace muster::services

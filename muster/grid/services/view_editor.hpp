@@ -35,8 +35,8 @@ class view_editor {
 
   /// Adds or replaces a host. A null `host` removes it.
   void set_host(std::string_view name, const std::shared_ptr<const catalog::host>& host);
-  /// Adds or replaces a service's outline (its name and tags). A null `known` removes it.
-  void set_outline(std::string_view name, const outline* known);
+  /// Adds or replaces a service's summary (its name and tags). A null `known` removes it.
+  void set_summary(std::string_view name, const service_summary* known);
 
  private:
   void list_on_machine(std::string_view machine, const place& at, bool is_there);

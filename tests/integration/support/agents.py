@@ -45,7 +45,7 @@ class AgentProcess(Member):
 
     @property
     def token(self):
-        """The grid's first token, if this agent is the founder."""
+        """The grid's first token, if this agent is the first server."""
         return (self.data / "admin-token").read_text().strip()
 
     def endpoint(self, port):

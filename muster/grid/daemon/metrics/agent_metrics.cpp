@@ -7,7 +7,7 @@
 
 namespace muster::metrics {
 
-std::vector<prometheus::MetricFamily> collect(const agent_figures& figures) {
+std::vector<prometheus::MetricFamily> collect(const agent_counts& counts) {
   const auto sample = [](auto value, std::vector<prometheus::ClientMetric::Label> names = {}) {
     prometheus::ClientMetric out;
     out.label = std::move(names);
@@ -15,28 +15,28 @@ std::vector<prometheus::MetricFamily> collect(const agent_figures& figures) {
     return out;
   };
   constexpr auto level = prometheus::MetricType::Gauge;
-  const auto& [passing, warning, critical] = figures.instances;
+  const auto& [passing, warning, critical] = counts.instances;
   return {
       {"muster_agent_stale",
        "1 while the agent reaches no replica, and serves stale answers from its cache.",
        level,
-       {sample(figures.is_stale)}},
+       {sample(counts.is_stale)}},
       {"muster_agent_stale_seconds",
        "Time since a stale agent last heard from a replica.",
        level,
-       {sample(std::chrono::duration<double>{figures.since_contact}.count())}},
+       {sample(std::chrono::duration<double>{counts.since_contact}.count())}},
       {"muster_agent_instances",
        "Instances that are registered at this agent.",
        level,
        {sample(passing, {{"status", "passing"}}), sample(warning, {{"status", "warning"}}),
         sample(critical, {{"status", "critical"}})}},
-      {"muster_agent_disk_bytes", "Size of the disk with the agent's data.", level, {sample(figures.disk_bytes)}},
-      {"muster_agent_disk_free_bytes", "Free space on that disk.", level, {sample(figures.disk_free_bytes)}},
+      {"muster_agent_disk_bytes", "Size of the disk with the agent's data.", level, {sample(counts.disk_bytes)}},
+      {"muster_agent_disk_free_bytes", "Free space on that disk.", level, {sample(counts.disk_free_bytes)}},
   };
 }
 
-std::string to_prometheus_text(const agent_figures& figures) {
-  return prometheus::TextSerializer{}.Serialize(collect(figures));
+std::string to_prometheus_text(const agent_counts& counts) {
+  return prometheus::TextSerializer{}.Serialize(collect(counts));
 }
 
 }  // namespace muster::metrics

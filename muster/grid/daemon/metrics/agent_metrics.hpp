@@ -11,7 +11,7 @@
 
 namespace muster::metrics {
 
-struct agent_figures {
+struct agent_counts {
   bool is_stale{false};
   duration since_contact{};
   std::array<std::uint64_t, 3> instances{};  ///< the numbers of passing, warning and critical instances
@@ -19,7 +19,7 @@ struct agent_figures {
   std::uint64_t disk_free_bytes{0};
 };
 
-[[nodiscard]] std::vector<prometheus::MetricFamily> collect(const agent_figures& figures);
-[[nodiscard]] std::string to_prometheus_text(const agent_figures& figures);
+[[nodiscard]] std::vector<prometheus::MetricFamily> collect(const agent_counts& counts);
+[[nodiscard]] std::string to_prometheus_text(const agent_counts& counts);
 
 }  // namespace muster::metrics

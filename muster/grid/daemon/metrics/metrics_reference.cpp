@@ -75,7 +75,7 @@ Counters start at 0 when the process starts. A test compares this table with the
   registry_metrics example;
   // Add a dummy slave, so that the per-slave metrics have a sample that shows their labels.
   example.set_slave("", /*lag_changes=*/0, /*is_active=*/false);
-  example.set_server_figures({{"", "", "", /*restarts=*/0, /*memory_bytes=*/0}});
+  example.set_server_metrics({{"", "", "", /*restarts=*/0, /*memory_bytes=*/0}});
   example.set_problems_and_servers({{"", 0}}, {{"", 0}});
   out += table_of(example.collect(/*version=*/""));
   out += R"(
@@ -84,7 +84,7 @@ Counters start at 0 when the process starts. A test compares this table with the
 Each [agent](agents.md) has these at `/metrics` on its HTTP port. A server agent also has its replica's metrics.
 
 )";
-  out += table_of(collect(agent_figures{}));
+  out += table_of(collect(agent_counts{}));
   out += R"(
 ## Alerts
 

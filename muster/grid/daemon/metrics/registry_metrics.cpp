@@ -129,8 +129,8 @@ void collect_requests(const registry_metrics& metrics, family_list& out) {
                 metrics.allocations_waiting);
 }
 
-void collect_servers(const std::vector<registry_metrics::server_figures>& servers, family_list& out) {
-  const auto labels_of = [](const registry_metrics::server_figures& one) {
+void collect_servers(const std::vector<registry_metrics::server_metrics>& servers, family_list& out) {
+  const auto labels_of = [](const registry_metrics::server_metrics& one) {
     return labels{{"server", one.server}, {"node", one.node}, {"application", one.application}};
   };
   out.begin_family("muster_server_restarts_total", "Starts of a server after the first that its node knows of.",
@@ -321,9 +321,9 @@ void registry_metrics::set_problems_and_servers(counts problems_by_kind, counts 
   grid_.servers = std::move(servers_by_state);
 }
 
-void registry_metrics::set_server_figures(std::vector<server_figures> figures) {
+void registry_metrics::set_server_metrics(std::vector<server_metrics> metrics) {
   const std::lock_guard guard{slaves_mutex_};
-  grid_.figures = std::move(figures);
+  grid_.metrics = std::move(metrics);
 }
 
 void registry_metrics::remove_slave(const std::string& name) {
@@ -349,7 +349,7 @@ std::vector<prometheus::MetricFamily> registry_metrics::collect(std::string_view
   out.begin_family("muster_servers", "Deployed servers. The state is unknown while their node is down.",
                    prometheus::MetricType::Gauge);
   for (const auto& [state, count] : grid_.servers) out.add_sample(count, {{"state", std::string{state}}});
-  collect_servers(grid_.figures, out);
+  collect_servers(grid_.metrics, out);
   out.begin_family("muster_slave_lag_changes",
                    "Changes that a connected slave does not have yet. A snapshot in transit counts as received.",
                    prometheus::MetricType::Gauge);

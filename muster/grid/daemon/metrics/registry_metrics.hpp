@@ -130,7 +130,7 @@ class registry_metrics {
   using counts = std::map<std::string_view, std::uint64_t>;
   void set_problems_and_servers(counts problems_by_kind, counts servers_by_state);
 
-  struct server_figures {
+  struct server_metrics {
     std::string server;
     std::string node;
     std::string application;
@@ -138,7 +138,7 @@ class registry_metrics {
     std::optional<std::uint64_t> memory_bytes{};  ///< unset unless the server is running and has been measured
     double processor_seconds{0};
   };
-  void set_server_figures(std::vector<server_figures> figures);
+  void set_server_metrics(std::vector<server_metrics> metrics);
 
   /// Returns all metrics with their current values. `version` is the program's version.
   [[nodiscard]] std::vector<prometheus::MetricFamily> collect(std::string_view version) const;
@@ -147,7 +147,7 @@ class registry_metrics {
   struct grid_counts {
     counts problems;
     counts servers;
-    std::vector<server_figures> figures;
+    std::vector<server_metrics> metrics;
   };
   struct slave {
     std::uint64_t lag_changes{};

@@ -108,7 +108,7 @@ replication_settings read_replication(value_reader& reader) {
       .in_flight_bytes_max = reader.number_as<std::uint64_t>("Muster.Registry.InFlightBytesMax"),
       .batch_changes_max = reader.number_as<std::size_t>("Muster.Registry.BatchMax"),
       .takeover_timeout = reader.milliseconds("Muster.Registry.TakeoverTimeout"),
-      .founds_alone = reader.boolean("Muster.Registry.FoundAlone"),
+      .bootstraps_alone = reader.boolean("Muster.Registry.FoundAlone"),
   };
 }
 

@@ -107,7 +107,7 @@ struct replication_settings {
   std::uint64_t in_flight_bytes_max{};  ///< bytes that may wait to be sent to one peer
   std::size_t batch_changes_max{};      ///< the maximum number of changes in one commit
   std::chrono::milliseconds takeover_timeout{};
-  bool founds_alone{};
+  bool bootstraps_alone{};
   friend bool operator==(const replication_settings&, const replication_settings&) = default;
 };
 

@@ -173,8 +173,8 @@ void list_applications(const call& asked) {
   const auto is_consistent = asked.flag("consistent");
   if (!is_consistent) return asked.refuse(is_consistent.error());
   if (!*is_consistent) return asked.answer(applications_of(asked));
-  asked.replica.service.barrier([asked, list = applications_of(asked)](const result<replication::serial>& proof) {
-    proof ? asked.answer(list) : asked.refuse(proof.error());
+  asked.replica.service.barrier([asked, list = applications_of(asked)](const result<replication::serial>& confirmed) {
+    confirmed ? asked.answer(list) : asked.refuse(confirmed.error());
   });
 }
 

@@ -21,8 +21,8 @@ live_feed::event_text make_event(std::string_view name, const json::object& cont
 /// Edits one collection of the snapshot, such as "servers", and records the differences.
 class collection_editor {
  public:
-  collection_editor(std::string_view name, json::object& picture, json::object& differences)
-      : name_{name}, items_{picture.at(name).as_object()}, differences_{differences} {}
+  collection_editor(std::string_view name, json::object& snapshot, json::object& differences)
+      : name_{name}, items_{snapshot.at(name).as_object()}, differences_{differences} {}
 
   /// Adds or replaces the item with this key. A null `item` removes it.
   void set(std::string_view key, json::value item) {
@@ -70,8 +70,8 @@ void add_changed_ids(std::set<std::string_view>& ids, const Map& before, const M
 instant live_feed::turn() {
   if (subscribers_.empty() && newcomers_.empty()) {
     shown_ = nullptr;
-    picture_.clear();
-    picture_event_ = nullptr;
+    snapshot_.clear();
+    snapshot_event_ = nullptr;
     return instant_never;
   }
   if (strand_.now() < refresh_at_) return refresh_at_;
@@ -84,14 +84,14 @@ instant live_feed::turn() {
 
 void live_feed::refresh(json::array replicas) {
   if (const auto differences = take_differences(std::move(replicas)); !differences.empty()) {
-    picture_event_ = nullptr;
+    snapshot_event_ = nullptr;
     if (!subscribers_.empty()) broadcast(make_event("change", differences));
   } else if (strand_.now() >= heartbeat_at_) {
     broadcast(std::make_shared<const std::string>(":\n\n"));
   }
   for (auto& send : std::exchange(newcomers_, {})) {
-    if (!picture_event_) picture_event_ = make_event("picture", picture_);
-    if (send(picture_event_)) subscribers_.push_back(std::move(send));
+    if (!snapshot_event_) snapshot_event_ = make_event("picture", snapshot_);
+    if (send(snapshot_event_)) subscribers_.push_back(std::move(send));
   }
   refresh_at_ = strand_.now() + refresh_interval;
 }
@@ -101,14 +101,14 @@ json::object live_feed::take_differences(json::array replicas) {
     shown_ = std::make_shared<const registry::published_state>();
     for (const auto* name :
          {"problems", "replicas", "nodes", "applications", "servers", "groups", "services", "members", "restarts"}) {
-      picture_[name].emplace_object();
+      snapshot_[name].emplace_object();
     }
   }
   const call view{replica_, replica_.service.current()};
   const auto before = std::exchange(shown_, view.state);
   const auto& stored = shown_->view.state;
   json::object differences;
-  const auto edit = [&](std::string_view name) { return collection_editor{name, picture_, differences}; };
+  const auto edit = [&](std::string_view name) { return collection_editor{name, snapshot_, differences}; };
 
   edit("replicas").replace_all(std::move(replicas), {"name"});
   // The replicas' reports hold their problems, and the master's also says which rollouts are running.

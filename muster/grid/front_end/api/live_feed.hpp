@@ -38,8 +38,8 @@ class live_feed {
   instant refresh_at_{};
   instant heartbeat_at_{};
   std::shared_ptr<const registry::published_state> shown_;
-  boost::json::object picture_;  ///< the current snapshot, keyed by collection and then by item
-  event_text picture_event_;     ///< caches the encoded `picture_`; null after a change
+  boost::json::object snapshot_;  ///< the current snapshot, keyed by collection and then by item
+  event_text snapshot_event_;     ///< caches the encoded `snapshot_`; null after a change
 };
 
 }  // namespace muster::api

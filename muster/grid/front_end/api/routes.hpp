@@ -102,7 +102,7 @@ void handle(const backend& replica, const registry::requester& caller, right gra
 /// The answer to `GET /api/v1/services` at an agent that reaches no replica.
 [[nodiscard]] response list_stale_services(const services::view& known, std::string_view target);
 
-[[nodiscard]] std::vector<metrics::registry_metrics::server_figures> figures_of_servers(
+[[nodiscard]] std::vector<metrics::registry_metrics::server_metrics> metrics_of_servers(
     const registry::published_state& state);
 /// How many deployed servers are in each state. The state is "unknown" if no node reports the server.
 [[nodiscard]] std::map<std::string_view, std::uint64_t> count_servers(const registry::published_state& state);

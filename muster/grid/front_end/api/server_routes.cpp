@@ -165,8 +165,8 @@ json::object summarise_server(const call& asked, const descriptor::server_entry&
   return out;
 }
 
-std::vector<metrics::registry_metrics::server_figures> figures_of_servers(const registry::published_state& state) {
-  std::vector<metrics::registry_metrics::server_figures> out;
+std::vector<metrics::registry_metrics::server_metrics> metrics_of_servers(const registry::published_state& state) {
+  std::vector<metrics::registry_metrics::server_metrics> out;
   for (const auto& server : state.view.state.servers()) {
     const auto* reported = state.nodes.servers.find(server.id());
     if (reported == nullptr) continue;

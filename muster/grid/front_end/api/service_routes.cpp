@@ -136,17 +136,18 @@ response list_stale_services(const services::view& known, std::string_view targe
   auto out = summarise_services(known, tags);
   // Add the services that the agent knows only by name and tags. In a large grid, it has the instances of only some
   // services.
-  for (const auto& entry : known.outlines) {
-    const auto& outline = entry.value;
+  for (const auto& entry : known.summaries) {
+    const auto& service_summary = entry.value;
     const auto is_offered = [&](const std::string& tag) {
-      return std::ranges::count(outline.tags, in_lower_case(tag), in_lower_case) != 0;
+      return std::ranges::count(service_summary.tags, in_lower_case(tag), in_lower_case) != 0;
     };
-    if (known.find(outline.name) != nullptr || outline.name == "consul" || !std::ranges::all_of(tags, is_offered)) {
+    if (known.find(service_summary.name) != nullptr || service_summary.name == "consul" ||
+        !std::ranges::all_of(tags, is_offered)) {
       continue;
     }
-    auto& row = out.emplace_back(summarise_service({.name = outline.name})).get_object();
+    auto& row = out.emplace_back(summarise_service({.name = service_summary.name})).get_object();
     row["state"] = "unknown";
-    row["tags"] = json::value_from(outline.tags);
+    row["tags"] = json::value_from(service_summary.tags);
   }
   for (auto& row : out) row.get_object()["stale"] = true;
   return {200, serialize_json(out)};

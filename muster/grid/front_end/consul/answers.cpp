@@ -175,11 +175,11 @@ result<written> catalog_services(const reading& in) {
       tags_by_name[view.find(described.name)->name].insert(described.tags.begin(), described.tags.end());
     }
   } else {
-    for (const auto& known : view.outlines)
+    for (const auto& known : view.summaries)
       tags_by_name[known.value.name].insert(known.value.tags.begin(), known.value.tags.end());
     for (const auto& service : view.by_name) {
-      const auto* outline = view.outlines.get(service.name);
-      auto& tags = tags_by_name[outline != nullptr ? outline->name : service.value.name];
+      const auto* service_summary = view.summaries.get(service.name);
+      auto& tags = tags_by_name[service_summary != nullptr ? service_summary->name : service.value.name];
       for (const auto& tag : service.value.by_tag) tags.insert(tag.id());
     }
   }

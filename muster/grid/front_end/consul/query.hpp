@@ -9,7 +9,7 @@
 #include "muster/base/instant.hpp"
 #include "muster/grid/daemon/settings/machine_position.hpp"
 #include "muster/grid/front_end/consul/filter.hpp"
-#include "muster/grid/services/picture.hpp"
+#include "muster/grid/services/snapshot.hpp"
 
 namespace muster::consul {
 
@@ -38,7 +38,7 @@ struct selection {
 
 /// The inputs from which an answer is built.
 struct reading {
-  const services::picture& state;
+  const services::snapshot& state;
   const identity& self;
   const selection& wanted;
   const std::optional<consul::filter>& filter;
@@ -58,7 +58,7 @@ struct written {
 enum class index_scope : std::uint8_t { none, constant, service, catalog, all };
 
 /// How much data an agent needs from a replica in order to answer a query.
-enum class extent : std::uint8_t { own, outlines, service, members, everything };
+enum class extent : std::uint8_t { own, summaries, service, members, everything };
 
 struct query {
   std::string_view route{};  ///< the route's path, as a string literal

@@ -30,7 +30,7 @@ class query_table {
     std::function<void(const result<answer>&)> respond;
     std::function<bool()> is_there;
   };
-  using state_pointer = std::shared_ptr<const services::picture>;
+  using state_pointer = std::shared_ptr<const services::snapshot>;
 
   explicit query_table(const identity& self) : self_{self} {}
 
@@ -69,7 +69,7 @@ class query_table {
 
   const identity& self_;
   prng random_{std::hash<std::string>{}(self_.name)};
-  state_pointer state_{std::make_shared<services::picture>()};
+  state_pointer state_{std::make_shared<services::snapshot>()};
   instant now_{};
   std::map<waiter_id, waiter> waiters_;
   std::map<std::string, std::set<waiter_id>> by_service_;

@@ -14,7 +14,7 @@ namespace {
 TEST(query_table, memory_does_not_grow_with_ever_new_names) {
   const identity self;
   query_table table{self};
-  const auto state = std::make_shared<const services::picture>();
+  const auto state = std::make_shared<const services::snapshot>();
   std::vector<std::weak_ptr<const std::string>> bodies;
   const auto note_body = [&](const result<query_table::answer>& answer) { bodies.emplace_back(answer->body); };
   const auto write_name = [](const reading& asked) -> result<written> { return written{asked.wanted.name}; };

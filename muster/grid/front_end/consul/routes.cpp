@@ -116,7 +116,7 @@ constexpr auto route_rows = std::to_array<route_row>({
     read_row("agent/health/service/id/", agent_health_by_id, extent::own, index_scope::none, {"format"}),
     read_row("agent/health/service/name/", agent_health_by_name, extent::own, index_scope::none, {"format"}),
     read_row("catalog/datacenters", catalog_datacenters, extent::own),
-    read_row("catalog/services", catalog_services, extent::outlines, index_scope::catalog, {"filter", "node-meta"}),
+    read_row("catalog/services", catalog_services, extent::summaries, index_scope::catalog, {"filter", "node-meta"}),
     read_row("catalog/service/", catalog_service, extent::service, index_scope::service,
              {"filter", "node-meta", "peer", "wake"}),
     read_row("catalog/connect/", no_instances, extent::own, index_scope::constant, {"filter", "node-meta", "peer"}),
@@ -202,7 +202,7 @@ result<query> read_query(const route_row& row, const arguments& given) {
     if (!parsed) return fail(parsed.error());
     out.filter = *std::move(parsed);
   }
-  if (out.extent == extent::outlines && (out.filter || !out.wanted.node_meta.empty())) out.extent = extent::everything;
+  if (out.extent == extent::summaries && (out.filter || !out.wanted.node_meta.empty())) out.extent = extent::everything;
   if (const auto index = given.value("index");
       std::from_chars(index.begin(), index.end(), out.known_index).ptr != index.end()) {
     return fail(errc::invalid_argument, "the index must be the number in an earlier X-Consul-Index");

@@ -39,7 +39,7 @@ struct lookups {
 
 /// Answers DNS queries from the `services::view`. It never recurses. Sans-IO, and owned by one thread.
 ///
-/// It caches replies, and detects outdated ones by a service's `index` and the view's `catalog_index`.
+/// It caches replies, and detects stale ones by a service's `index` and the view's `catalog_index`.
 class responder {
  public:
   responder(config::service_settings settings, std::uint64_t seed) : settings_{std::move(settings)}, random_{seed} {}
@@ -66,7 +66,7 @@ class responder {
   /// A cached reply. Replies are cached because encoding one costs far more than sending it.
   struct kept_reply {
     zone_name name{};
-    /// The change counters of the service and of the catalog when `content` was built, to detect an outdated reply.
+    /// The change counters of the service and of the catalog when `content` was built, to detect a stale reply.
     std::pair<std::uint64_t, std::uint64_t> indexes{};
     reply content{};
     std::vector<bytes> by_first{};  ///< the encoded reply for each rotation of the answers; built on demand

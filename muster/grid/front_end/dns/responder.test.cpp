@@ -71,9 +71,9 @@ TEST_F(partial_view, a_service_that_arrives_brings_its_aliases) {
   EXPECT_EQ(answer_count(answer("one.service.consul")), 2U);
 }
 
-TEST_F(partial_view, an_outline_ends_the_search_and_makes_its_parent_exist) {
+TEST_F(partial_view, a_summary_ends_the_search_and_makes_its_parent_exist) {
   EXPECT_EQ(code_of(answer("web.service.consul")), response_code::no_such_name);
-  view_.outlines.put("a.web", {"a.web"});
+  view_.summaries.put("a.web", {"a.web"});
   ++view_.catalog_index;
   EXPECT_EQ(lookups_of("blue.a.web.service.consul"), (lookups{{"blue.a.web", "a.web"}}));
   EXPECT_EQ(code_of(answer("web.service.consul")), response_code::no_error);

@@ -106,7 +106,7 @@ bool has_services_below(std::string_view prefix, const services::view& view) {
   const auto split = prefix.rfind("._");
   if (split == prefix.npos && prefix.starts_with('_')) return true;  // any `_TAG` may have a `_NAME._TAG` below it
   const auto is_parent = [&](std::string_view name) {
-    return has_names_below(name, view.by_name) || has_names_below(name, view.outlines);
+    return has_names_below(name, view.by_name) || has_names_below(name, view.summaries);
   };
   return is_parent(prefix) || (split != prefix.npos && is_parent(prefix.substr(0, split)));
 }

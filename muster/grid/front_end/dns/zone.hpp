@@ -46,7 +46,7 @@ struct service_choice {
 [[nodiscard]] service_choice choose_service(std::string_view prefix, const services::view& view);
 
 /// Returns the names that `choose_service` tries, up to the first that exists. A service also counts if only its
-/// outline (name and tags) is known.
+/// summary (name and tags) is known.
 [[nodiscard]] std::vector<std::string_view> service_names_in(std::string_view prefix, const services::view& view);
 
 /// Whether any service has a DNS name that is a subdomain of `prefix`. If so, `prefix` must count as existing even

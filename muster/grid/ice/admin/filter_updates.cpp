@@ -12,12 +12,12 @@ void filter_updates::update(update_done done) {
     return;
   }
   if (done) next_round_callbacks_.push_back(std::move(done));
-  is_outdated_ = true;
+  is_stale_ = true;
   if (calls_.empty()) begin_round();
 }
 
 void filter_updates::begin_round() {
-  is_outdated_ = false;
+  is_stale_ = false;
   this_round_callbacks_ = std::exchange(next_round_callbacks_, {});
   calls_ = filter_.update(ports_.allocated_entries());
   advance();
@@ -26,7 +26,7 @@ void filter_updates::begin_round() {
 void filter_updates::advance() {
   if (calls_.empty()) {
     for (const auto& done : std::exchange(this_round_callbacks_, {})) done({});
-    if (is_outdated_) begin_round();
+    if (is_stale_) begin_round();
     return;
   }
   try {

@@ -50,7 +50,7 @@ class filter_updates : public std::enable_shared_from_this<filter_updates> {
   std::vector<session::filter_call> calls_;  ///< the unfinished router calls of this update; the first is in progress
   std::vector<update_done> this_round_callbacks_;
   std::vector<update_done> next_round_callbacks_;
-  bool is_outdated_{false};  ///< `update` was called during the current update, so another must follow
+  bool is_stale_{false};  ///< `update` was called during the current update, so another must follow
   result<void> status_;
 };
 

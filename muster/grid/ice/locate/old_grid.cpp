@@ -60,11 +60,11 @@ class unmoved_search : public std::enable_shared_from_this<unmoved_search> {
       return done_(found_);
     }
     const bool has_other = std::ranges::any_of(members_, &member::has_moved) || !found_.active.empty();
-    for (const auto& id : asked) ask(id, has_other ? old_grid::patience::brief : old_grid::patience::full);
+    for (const auto& id : asked) ask(id, has_other ? old_grid::wait_limit::brief : old_grid::wait_limit::full);
   }
 
  private:
-  void ask(const std::string& id, old_grid::patience wait) {
+  void ask(const std::string& id, old_grid::wait_limit wait) {
     bytes params;
     const auto start = locator::begin_encapsulation(params, version_);
     locator::append_string(params, id);
@@ -133,7 +133,7 @@ class peer_finder final : public Ice::Object {
          current.operation,
          current.mode,
          {params.begin(), params.end()}},
-        old_grid::patience::full,
+        old_grid::wait_limit::full,
         [pending = IceInternal::IncomingAsync::create(incoming)](const std::optional<old_grid::answer>& answer) {
           if (!answer) {
             return fail_dispatch(*pending, {errc::unavailable,
@@ -172,7 +172,7 @@ class registration_relay final : public Ice::BlobjectArrayAsync {
     const auto unmoved = unmoved_server_of(current, to_view(in));
     if (!unmoved) return servant_->ice_invokeAsync(in, response, on_failure, current);
     const bytes params{in.first, in.second};
-    icegrid_.call({"LocatorRegistry", current.operation, current.mode, params}, old_grid::patience::full,
+    icegrid_.call({"LocatorRegistry", current.operation, current.mode, params}, old_grid::wait_limit::full,
                   [=, this](const std::optional<old_grid::answer>& answer) {
                     if (answer && answer->is_ok) return response(/*ok=*/true, to_range(answer->body));
                     const auto note_loss = [=, this] {

@@ -35,7 +35,7 @@ class old_grid {
   };
   /// Called once, with nullopt if IceGrid does not answer. Must not block.
   using answer_done = std::function<void(const std::optional<answer>&)>;
-  enum class patience : std::uint8_t {
+  enum class wait_limit : std::uint8_t {
     brief,  ///< wait only briefly, because the caller has an alternative
     full,   ///< wait for as long as IceGrid answers pings
   };
@@ -45,7 +45,7 @@ class old_grid {
   old_grid& operator=(const old_grid&) = delete;
   virtual ~old_grid() = default;
 
-  virtual void call(request asked, patience wait, answer_done done) = 0;
+  virtual void call(request asked, wait_limit wait, answer_done done) = 0;
   /// Runs `open` once this replica may accept clients, which may require a first answer from IceGrid. `open` must not
   /// block.
   virtual void when_reached(std::function<void()> open) = 0;

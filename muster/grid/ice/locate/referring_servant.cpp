@@ -101,7 +101,7 @@ class referring_servant final : public Ice::Object {
 
   bool _iceDispatch(IceInternal::Incoming& incoming, const Ice::Current& current) override {
     const auto state = service_.current();
-    if (!state->is_outdated || !is_lookup(current)) return servant_->_iceDispatch(incoming, current);
+    if (!state->is_stale || !is_lookup(current)) return servant_->_iceDispatch(incoming, current);
     // Mark the start of the parameters, so that they can be read twice. The next `startOver` rewinds to this mark.
     incoming.startOver();
     const Ice::Byte* first = nullptr;

@@ -4,10 +4,10 @@
 
 #include <fmt/format.h>
 
+#include "muster/grid/ice/locate/bootstrap_servant.hpp"
 #include "muster/grid/ice/locate/discovery_servant.hpp"
 #include "muster/grid/ice/locate/encoded_proxies.hpp"
 #include "muster/grid/ice/locate/finder_servant.hpp"
-#include "muster/grid/ice/locate/founding_servant.hpp"
 #include "muster/grid/ice/locate/locator_registry_servant.hpp"
 #include "muster/grid/ice/locate/locator_servant.hpp"
 #include "muster/grid/ice/locate/published_host.hpp"
@@ -102,7 +102,7 @@ registry::replica_report registry_host::endpoints() const {
   out.published.internal = published_endpoints(internal_);
   out.published.has_user_account_mapper = options_.user_accounts.has_value();
   const std::lock_guard lock{mutex_};
-  out.published.client = published_endpoints(client_ ? client_ : founding_);
+  out.published.client = published_endpoints(client_ ? client_ : bootstrap_servant_);
   out.published.server = published_endpoints(server_);
   out.published.session_manager = published_endpoints(session_manager_);
   out.published.admin_session_manager = published_endpoints(admin_session_manager_);
@@ -157,26 +157,26 @@ void registry_host::on_serving() {
   options_.icegrid != nullptr ? options_.icegrid->when_reached(open_soon) : open_soon();
 }
 
-void registry_host::on_awaits_founding(bool awaits) {
-  background_.post([this, awaits] { awaits ? open_for_founding() : destroy(replace_founding(nullptr)); });
+void registry_host::on_awaits_bootstrap(bool awaits) {
+  background_.post([this, awaits] { awaits ? open_for_bootstrap() : destroy(replace_bootstrap(nullptr)); });
 }
 
-Ice::ObjectAdapterPtr registry_host::replace_founding(Ice::ObjectAdapterPtr adapter) {
+Ice::ObjectAdapterPtr registry_host::replace_bootstrap(Ice::ObjectAdapterPtr adapter) {
   const std::lock_guard lock{mutex_};
-  return std::exchange(founding_, std::move(adapter));
+  return std::exchange(bootstrap_servant_, std::move(adapter));
 }
 
-void registry_host::open_for_founding() {
+void registry_host::open_for_bootstrap() {
   auto adapter = make_adapter(adapter_name("Client"), /*is_enabled=*/true);
   if (!adapter) return on_exit_required(adapter.error().message);
-  replace_founding(*std::move(adapter));
+  replace_bootstrap(*std::move(adapter));
   const auto& settings = options_.settings;
   try {
     const Ice::Identity replica{"MusterReplica", settings.instance_name};
-    founding_->add(std::make_shared<founding_servant>(settings.replica_name, replica, internal_),
-                   {"Locator", settings.instance_name});
+    bootstrap_servant_->add(std::make_shared<bootstrap_servant>(settings.replica_name, replica, internal_),
+                            {"Locator", settings.instance_name});
     report_endpoints();  // a bootstrap needs to know at which addresses each server is listed
-    founding_->activate();
+    bootstrap_servant_->activate();
   } catch (const Ice::Exception&) {
     exit_unless_closed();
   }

@@ -60,7 +60,7 @@ struct servant_context {
 /// and session managers are made once the replica has data to answer from, which `registry::service` reports with
 /// `on_serving`, and during a migration once it has reached IceGrid. Until then a client's connection is refused, and
 /// the client tries the next replica. Making adapters resolves names and binds ports, so it happens on the background
-/// thread. While no replica has data, the client endpoints have only a `founding_servant`.
+/// thread. While no replica has data, the client endpoints have only a `bootstrap_servant`.
 class registry_host final : public registry::listener {
  public:
   /// The host's dependencies (not network ports).
@@ -112,7 +112,7 @@ class registry_host final : public registry::listener {
   [[nodiscard]] bool is_open() const noexcept { return is_open_; }
 
   void on_serving() override;
-  void on_awaits_founding(bool awaits) override;
+  void on_awaits_bootstrap(bool awaits) override;
   void on_exit_required(std::string message) override;
 
  private:
@@ -121,8 +121,8 @@ class registry_host final : public registry::listener {
 
   [[nodiscard]] result<void> make_internal_adapter();
   void report_endpoints();
-  void open_for_founding();
-  Ice::ObjectAdapterPtr replace_founding(Ice::ObjectAdapterPtr adapter);
+  void open_for_bootstrap();
+  Ice::ObjectAdapterPtr replace_bootstrap(Ice::ObjectAdapterPtr adapter);
   void open();
   void activate_adapters();
   /// Makes the process exit, unless the current exception was only caused by a shutdown. Call this in a `catch` block.
@@ -147,7 +147,7 @@ class registry_host final : public registry::listener {
   Ice::ObjectAdapterPtr internal_;
   /// The temporary client adapter of an empty replica that waits to bootstrap a grid. Only the background thread uses
   /// it.
-  Ice::ObjectAdapterPtr founding_;
+  Ice::ObjectAdapterPtr bootstrap_servant_;
 
   // Guards the adapters, which `close` reads while the background thread makes them. No other lock of this program is
   // taken under it, but calls to Ice's adapters take Ice's locks.

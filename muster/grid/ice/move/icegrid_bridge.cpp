@@ -64,15 +64,15 @@ void icegrid_bridge::note_refusal(std::string sentence) {
   });
 }
 
-void icegrid_bridge::call(request asked, patience wait, answer_done done) {
+void icegrid_bridge::call(request asked, wait_limit wait, answer_done done) {
   const auto posted = strand_.try_post([this, asked = std::move(asked), wait, caller = done] {
     const auto answer_to = asked.operation == "findAdapterById" ? with_cache(asked.params, caller) : caller;
     const auto now = strand_.now();
-    if (is_muster_ || silent_since_ <= now - (wait == patience::brief ? brief_wait : bridge_silence_max)) {
+    if (is_muster_ || silent_since_ <= now - (wait == wait_limit::brief ? brief_wait : bridge_silence_max)) {
       return answer_to(std::nullopt);
     }
-    calls_.emplace(++last_id_,
-                   open_call{answer_to, wait == patience::brief ? now + brief_wait : instant_never, asked.is_obsolete});
+    calls_.emplace(++last_id_, open_call{answer_to, wait == wait_limit::brief ? now + brief_wait : instant_never,
+                                         asked.is_obsolete});
     send(last_id_, asked);
   });
   if (!posted) done(std::nullopt);

@@ -23,7 +23,7 @@ class icegrid_bridge final : public old_grid {
  public:
   explicit icegrid_bridge(const std::shared_ptr<Ice::ObjectPrx>& locator);
 
-  void call(request asked, patience wait, answer_done done) override;
+  void call(request asked, wait_limit wait, answer_done done) override;
   void when_reached(std::function<void()> open) override;
   void note_lost_registration(std::string server, const std::optional<answer>& given) override;
 

@@ -13,7 +13,7 @@ namespace muster::ice {
 /// had disabled it. The lists are stored beside the master's database, in the file `icegrid-repairs`.
 struct server_repairs {
   /// Servers that IceGrid may disable because they started while their registration could not reach it. `carry_out`
-  /// removes a server once it has seen it running, or has enabled it. `import_keeper` also removes a server that a
+  /// removes a server once it has seen it running, or has enabled it. `icegrid_sync` also removes a server that a
   /// Muster node reports, and an enabled server whose activation mode is not `always` once registrations work.
   std::vector<std::string> may_be_disabled{};
   /// Disabled servers that may have to be disabled again, because an icegridnode forgets their state if it restarts.

@@ -35,7 +35,7 @@ struct server_condition {
 };
 
 /// How long a job may wait for a disk before the disk counts as hanging.
-inline constexpr duration disk_patience = std::chrono::seconds{10};
+inline constexpr duration disk_timeout = std::chrono::seconds{10};
 
 /// A `failing` disk hangs or rejects writes. A `filling` one is running out of space.
 enum class disk_fault : std::uint8_t { none, filling, failing };
@@ -95,14 +95,14 @@ struct check_warning {
 };
 
 /// Counts the exits of a server's processes that no command or plan has requested.
-struct unplanned_ends {
+struct unexpected_exits {
   std::uint32_t count{0};  ///< the number of exits that this node process knows of
   std::int64_t last_time_ms{0};
   std::string last_cause{};  ///< the cause of the last exit, such as "exit code 3" or "signal SIGKILL"
 
   void add(std::int64_t time_ms, const std::string& cause) { *this = {count + 1, time_ms, cause}; }
 
-  friend bool operator==(const unplanned_ends&, const unplanned_ends&) = default;
+  friend bool operator==(const unexpected_exits&, const unexpected_exits&) = default;
 };
 
 /// The total memory and CPU time of all processes of a server's current run.

@@ -33,7 +33,7 @@ class message_writer : public record_writer<message_writer> {
   void put(const server_condition& /*sent at the end of its report*/) {}
   void put(const chosen_port& /*sent at the end of its report*/) {}
   void put(const check_warning& /*sent at the end of its report*/) {}
-  void put(const unplanned_ends& /*sent at the end of its report*/) {}
+  void put(const unexpected_exits& /*sent at the end of its report*/) {}
   void put(const replica_status& status) {
     put(status.is_master);
     put(status.log_position);
@@ -70,7 +70,7 @@ class message_writer : public record_writer<message_writer> {
     for (const auto& server : message.servers) put(server.warning.text);
     if (!message.has_ends) return;
     put(message.has_ends);
-    for (const auto& server : message.servers) put<unplanned_ends>(server.ends);
+    for (const auto& server : message.servers) put<unexpected_exits>(server.ends);
     for (const auto& server : message.servers) put(server.port.named);
     if (!message.node->reload_refusal.empty()) put(message.node->reload_refusal);
   }
@@ -118,7 +118,7 @@ class message_reader : public record_reader<message_reader> {
   void get(server_condition& /*sent at the end of its report*/) {}
   void get(chosen_port& /*sent at the end of its report*/) {}
   void get(check_warning& /*sent at the end of its report*/) {}
-  void get(unplanned_ends& /*sent at the end of its report*/) {}
+  void get(unexpected_exits& /*sent at the end of its report*/) {}
   void get(replica_status& status) {
     get(status.is_master);
     get(status.log_position);
@@ -155,7 +155,7 @@ class message_reader : public record_reader<message_reader> {
     if (in_.at_end()) return;
     get(message.has_ends);
     require(message.has_ends);
-    for (auto& server : message.servers) get<unplanned_ends>(server.ends);
+    for (auto& server : message.servers) get<unexpected_exits>(server.ends);
     for (auto& server : message.servers) get(server.port.named);
     if (in_.at_end()) return;
     get(condition.reload_refusal);

@@ -104,7 +104,7 @@ TEST(wire, version_4_adds_draining_and_appends_conditions_to_a_report) {
   expect_golden_bytes<to_node>("nodes-4",
                                {{"drain_node", request{1, drain_node{true, 2ns}}},
                                 {"withdraw_server", request{1, withdraw_server{"s", 2ns}}},
-                                {"prove_server", request{1, prove_server{"s"}}}},
+                                {"prove_server", request{1, await_server_ready{"s"}}}},
                                decode_to_node);
   expect_golden_bytes<to_replica>("nodes-4", {{"reload_notice", reload_notice{}}}, decode_to_replica);
   const server_condition condition{1, 2, server_fault::keeps_crashing, {3, "c", "o"}, "i", "k"};
@@ -173,7 +173,7 @@ TEST(wire, version_8_has_the_names_of_kept_servers) {
   EXPECT_EQ(decode_known_grid(encode_known_grid(stored)), stored);
 }
 
-TEST(wire, version_8_has_usage_unplanned_ends_and_named_ports) {
+TEST(wire, version_8_has_usage_unexpected_exits_and_named_ports) {
   EXPECT_EQ(encode(usage_report{{{"s", {2, 3, 4}}}}), tests::golden("nodes-8")["usage_report"]);
   report sent{{{.id = "s", .ends = {2, 3, "c"}}}, node_condition{}, /*runs_programs=*/true, /*has_warnings=*/true};
   auto expected = encode(sent);

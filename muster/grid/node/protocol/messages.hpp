@@ -37,7 +37,7 @@ inline constexpr std::uint32_t version_with_agents = 5;
 /// replica's status includes its terms.
 inline constexpr std::uint32_t version_with_members = 6;
 /// From this version on, an agent's reports have versions, and a replica tells agents what it knows of other machines.
-inline constexpr std::uint32_t version_with_witnesses = 6;
+inline constexpr std::uint32_t version_with_confirmers = 6;
 /// From this version on, reports carry warnings about checks.
 inline constexpr std::uint32_t version_with_warnings = 6;
 /// From this version on, a node sends `missing_changes` to tell each replica which changes that replica lacks.
@@ -46,9 +46,10 @@ inline constexpr std::uint32_t version_with_revocations = 7;
 inline constexpr std::uint32_t version_with_environment_files = 7;
 /// From this version on, `missing_changes` includes the names under which clients find the servers (`kept_names`).
 inline constexpr std::uint32_t version_with_kept_names = 8;
-/// From this version on, a replica can tell an agent whether the replica may be missing changes (`agents::standing`).
-inline constexpr std::uint32_t version_with_standing = 8;
-/// From this version on, reports carry `unplanned_ends`, and a node sends its `usage_report`.
+/// From this version on, a replica can tell an agent whether the replica may be missing changes
+/// (`agents::staleness_notice`).
+inline constexpr std::uint32_t version_with_staleness = 8;
+/// From this version on, reports carry `unexpected_exits`, and a node sends its `usage_report`.
 inline constexpr std::uint32_t version_with_usage = 8;
 inline constexpr std::uint32_t version_with_start_checks = 8;
 inline constexpr std::uint32_t version_with_named_ports = 8;
@@ -143,7 +144,7 @@ struct server_status {
   server_condition condition{};            ///< sent only if `report::node` is set
   chosen_port port{};                      ///< sent only if `report::runs_programs` is set
   check_warning warning{};                 ///< sent only if `report::has_warnings` is set
-  unplanned_ends ends{};                   ///< sent only if `report::has_ends` is set
+  unexpected_exits ends{};                 ///< sent only if `report::has_ends` is set
 
   friend bool operator==(const server_status&, const server_status&) = default;
 };
@@ -175,7 +176,7 @@ struct report {
   /// Whether the report includes each server's `warning`. Requires `version_with_warnings`. If true, the flag and the
   /// warnings are encoded after the ports.
   bool has_warnings{false};
-  /// Whether the report includes each server's `ends` (unplanned exits). Requires `version_with_usage`. If true, the
+  /// Whether the report includes each server's `ends` (unexpected exits). Requires `version_with_usage`. If true, the
   /// flag and these values are encoded after the warnings.
   bool has_ends{false};
 };
@@ -407,8 +408,8 @@ struct drain_node {
 };
 
 /// Takes a server out of load balancing: its replica groups use it only as a last resort. Answered after `delay`, or at
-/// once if the server is not running. The withdrawal ends with a successful `prove_server`, or else expires. Needs
-/// `version_with_conditions`.
+/// once if the server is not running. The withdrawal ends with a successful `await_server_ready`, or else expires.
+/// Needs `version_with_conditions`.
 struct withdraw_server {
   std::string server{};
   duration delay{};
@@ -417,7 +418,7 @@ struct withdraw_server {
 /// Verifies that a server is healthy, and starts it first unless it is disabled. The server stays out of load balancing
 /// until it has been active for a second and passes its health check. The node answers at that point, or with
 /// `unavailable` at the server's first failure. Needs `version_with_conditions`.
-struct prove_server {
+struct await_server_ready {
   std::string server{};
 };
 
@@ -429,7 +430,7 @@ struct check_start {
 
 using command = std::variant<activate_adapter, start_server, stop_server, signal_server, enable_server,
                              register_adapter, register_process, ping_node, shut_down_node, inspect, drain_node,
-                             withdraw_server, prove_server, check_start>;
+                             withdraw_server, await_server_ready, check_start>;
 
 /// A replica's command to a node. The node answers each request with one `reply`.
 struct request {

@@ -18,7 +18,7 @@ struct session_event {
     data,        ///< `content` has arrived
     silent,      ///< the other side has missed its pings
     responsive,  ///< the other side responds again after a silence
-    outdated,    ///< only at the node: the replica lacks changes that the node has seen
+    stale,       ///< only at the node: the replica lacks changes that the node has seen
     believed,    ///< only at the node: a stale replica has caught up
     closed,
   };

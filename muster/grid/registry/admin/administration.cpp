@@ -33,7 +33,7 @@ administration::administration(const config::registry_settings& settings, ports 
       ports_{std::move(dependencies)},
       changes_{std::make_shared<application_changes>(
           settings, application_changes::ports{ports_.service, ports_.log, ports_.wall_clock_ms, ports_.make_uuid})},
-      rollouts_{std::make_shared<rollout_keeper>(changes_)} {}
+      rollouts_{std::make_shared<rollout_coordinator>(changes_)} {}
 
 void administration::promote_replica(const requester& caller, const std::string& name, bool force, done answer) const {
   if (settings_.require_replica_certificate_name && std::ranges::count(settings_.master_names, name) == 0) {

@@ -12,7 +12,7 @@
 
 #include "muster/grid/daemon/settings/registry_settings.hpp"
 #include "muster/grid/registry/deploy/application_changes.hpp"
-#include "muster/grid/registry/deploy/rollout_keeper.hpp"
+#include "muster/grid/registry/deploy/rollout_coordinator.hpp"
 
 namespace muster::registry {
 
@@ -96,7 +96,7 @@ class administration : public std::enable_shared_from_this<administration> {
   void instantiate_server(const requester& caller, const std::string& application, const std::string& node,
                           IceGrid::ServerInstanceDescriptor instance, done answer);
 
-  [[nodiscard]] rollout_keeper& rollouts() noexcept { return *rollouts_; }
+  [[nodiscard]] rollout_coordinator& rollouts() noexcept { return *rollouts_; }
 
   /// Returns the stored application. On success, the pointer is never null.
   [[nodiscard]] admin_result<std::shared_ptr<const IceGrid::ApplicationInfo>> application_info(
@@ -148,7 +148,7 @@ class administration : public std::enable_shared_from_this<administration> {
   /// Makes the replicas forget the missing agent `name`. Fails if that agent is unknown or still running, or if servers
   /// are deployed on it.
   void forget_agent(const requester& caller, const std::string& name, done answer) const;
-  /// Makes the replica `name` the master; see `role_keeper::promote`.
+  /// Makes the replica `name` the master; see `role_commands::promote`.
   void promote_replica(const requester& caller, const std::string& name, bool force, done answer) const;
   void pause_takeover(const requester& caller, bool pauses, done answer) const;
 
@@ -186,7 +186,7 @@ class administration : public std::enable_shared_from_this<administration> {
   const config::registry_settings& settings_;
   const ports ports_;
   const std::shared_ptr<application_changes> changes_;
-  const std::shared_ptr<rollout_keeper> rollouts_;
+  const std::shared_ptr<rollout_coordinator> rollouts_;
   change_queue token_removals_;  ///< orders the removals of tokens; used only on the strand
 };
 

@@ -105,7 +105,7 @@ void administration::take_restart_steps(const requester& caller, const std::stri
   const auto unless_failed = [answer](const std::function<void()>& next) -> done {
     return [answer, next](const admin_result<void>& outcome) { outcome ? next() : answer(outcome); };
   };
-  const auto check = unless_failed([=] { prove(self->ports_.service, id, policy.stable_time, answer); });
+  const auto check = unless_failed([=] { await_ready(self->ports_.service, id, policy.stable_time, answer); });
   // A client's request may start the server on demand between the stop and this start, so "already running" is no
   // error.
   const auto start = unless_failed([=] { self->start_server(caller, id, accepting_conflict(check)); });
@@ -161,7 +161,7 @@ void administration::describe_node(const std::string& name, admin_answer<node_de
 }
 
 void administration::query_node_load(const std::string& name, admin_answer<node_description> answer) const {
-  // A ping refreshes the load figures, because the node reports its load before it answers the ping.
+  // A ping refreshes the load, because the node reports its load before it answers the ping.
   ping_node(name, [&replica = ports_.service, name, answer = std::move(answer)](const admin_result<void>& outcome) {
     answer(outcome ? describe_active(*replica.current(), name) : tl::unexpected{outcome.error()});
   });

@@ -10,8 +10,9 @@ void take_backup(service& replica, bool may_be_stale, const std::function<void(r
     backup taken{core.meta(), replica.current()->view.state, replica.trust().revoked()};
     if (may_be_stale) return done(std::move(taken));
     taken.meta.history.acknowledged = taken.meta.history.last;
-    replica.barrier(
-        [taken, done](const result<replication::serial>& proof) { proof ? done(taken) : done(fail(proof.error())); });
+    replica.barrier([taken, done](const result<replication::serial>& confirmed) {
+      confirmed ? done(taken) : done(fail(confirmed.error()));
+    });
   });
 }
 

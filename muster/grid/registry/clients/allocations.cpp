@@ -170,7 +170,7 @@ bytes allocations::proxy_of(const Ice::Identity& id) const {
 void allocations::start_server(session::session_id caller, const Ice::Identity& id, allocate_done done) {
   const auto* server = find_session_server(offered_state_->view.state, table_.server_of(id));
   if (server == nullptr) return done(proxy_of(id));
-  if (const auto state = ports_.current(); state->is_moving && state->nodes.nodes.find(server->node) == nullptr) {
+  if (const auto state = ports_.current(); state->is_migrating && state->nodes.nodes.find(server->node) == nullptr) {
     ports_.strand.post([this, caller, id] { release_now(caller, id, [](const result<void>&) {}); });
     return done(fail(errc::unavailable,
                      "server '{}' cannot start for a session until node '{}' has been migrated from IceGrid",

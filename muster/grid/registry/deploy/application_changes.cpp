@@ -109,10 +109,10 @@ application_changes::done application_changes::with_wait(const std::string& name
   return [&replica = ports_.service, before = ports_.service.current(), name, policy, answer,
           conclude](const admin_result<void>& stored) {
     if (!stored) return answer(stored);
-    const auto prove_one = [&replica, time = policy.stable_time](const std::string& server, const done& then) {
-      prove(replica, server, time, then);
+    const auto await_one = [&replica, time = policy.stable_time](const std::string& server, const done& then) {
+      await_ready(replica, server, time, then);
     };
-    for_all_servers(servers_to_await(*before, *replica.current(), name, policy), prove_one, conclude, replica.strand());
+    for_all_servers(servers_to_await(*before, *replica.current(), name, policy), await_one, conclude, replica.strand());
   };
 }
 
@@ -153,8 +153,8 @@ void application_changes::begin_change(const application_request& request) {
   };
   auto change = request.make_change(*ports_.service.current());
   if (change) return propose(request.caller, *std::move(change), std::move(on_decided));
-  ports_.service.barrier([on_decided, refusal = change.error()](const result<replication::serial>& proof) {
-    on_decided(fail(proof ? refusal : proof.error()));
+  ports_.service.barrier([on_decided, refusal = change.error()](const result<replication::serial>& confirmed) {
+    on_decided(fail(confirmed ? refusal : confirmed.error()));
   });
 }
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "muster/grid/registry/deploy/protected_services.hpp"
-#include "muster/grid/registry/deploy/rollout_keeper.hpp"
+#include "muster/grid/registry/deploy/rollout_coordinator.hpp"
 
 namespace muster::registry {
 

@@ -11,7 +11,7 @@
 namespace muster::registry {
 
 class rollout_driver;
-class rollout_keeper;
+class rollout_coordinator;
 
 /// Keeps concurrent drains, restarts and rollouts from stopping the last instance of a service. It tracks the servers
 /// that they are about to stop, and passes those to `rollout::find_outages`. Use it only on the strand.
@@ -23,7 +23,8 @@ class disruption_guard {
  public:
   using reservation = std::uint64_t;
 
-  disruption_guard(const service& replica, const rollout_keeper& rollouts) : replica_{replica}, rollouts_{rollouts} {}
+  disruption_guard(const service& replica, const rollout_coordinator& rollouts)
+      : replica_{replica}, rollouts_{rollouts} {}
 
   /// Returns the service outages that stopping the servers in `wanted` would cause. A rollout passes itself as
   /// `asking`, so that its own pending stops are not counted.
@@ -43,7 +44,7 @@ class disruption_guard {
   };
 
   const service& replica_;
-  const rollout_keeper& rollouts_;
+  const rollout_coordinator& rollouts_;
   std::map<reservation, operation> reserved_;
   reservation last_reservation_{0};
 };

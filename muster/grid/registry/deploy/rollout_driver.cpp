@@ -5,7 +5,7 @@
 
 namespace muster::registry {
 
-rollout_driver::rollout_driver(rollout_keeper& owner, requester caller, rollout::record progress,
+rollout_driver::rollout_driver(rollout_coordinator& owner, requester caller, rollout::record progress,
                                catalog::rollout update)
     : owner_{owner},
       caller_{std::move(caller)},
@@ -70,7 +70,7 @@ void rollout_driver::perform(const rollout::effect& wanted, const done& then) {
       case action::withdraw: return withdraw(replica_, name, wanted.time, succeed);
       case action::reinstate: return reinstate(replica_, name, wanted.time, succeed);
       case action::restart: return stop_server(replica_, caller_, name, accepting_conflict(start));
-      case action::prove: return prove(replica_, name, /*stable_time=*/{}, next);
+      case action::await_ready: return await_ready(replica_, name, /*stable_time=*/{}, next);
       case action::observe: return observe(replica_, name, wanted.time, next);
       default: return fail_with_last_lines(replica_, name, wanted.message, record().begun_ms, next);
     }

@@ -15,7 +15,7 @@ class rollout_driver : public std::enable_shared_from_this<rollout_driver> {
   using done = admin_answer<void>;
 
   /// `update` gives the target and the strategy of an update, and is empty for a restart.
-  rollout_driver(rollout_keeper& owner, requester caller, rollout::record progress, catalog::rollout update);
+  rollout_driver(rollout_coordinator& owner, requester caller, rollout::record progress, catalog::rollout update);
 
   /// The rollout's state machine. Call `advance` after passing it any input.
   [[nodiscard]] rollout::machine& core() noexcept { return core_; }
@@ -41,7 +41,7 @@ class rollout_driver : public std::enable_shared_from_this<rollout_driver> {
   /// replaced the application.
   [[nodiscard]] const catalog::application* application_in(const published_state& state) const;
 
-  rollout_keeper& owner_;
+  rollout_coordinator& owner_;
   application_changes& changes_{owner_.changes()};
   service& replica_{changes_.dependencies().service};
   executor& strand_{replica_.strand()};

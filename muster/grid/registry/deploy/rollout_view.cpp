@@ -10,7 +10,7 @@
 
 namespace muster::registry {
 
-rollout_view::rollout_view(rollout_keeper& owner, const IceGrid::ApplicationDescriptor* target,
+rollout_view::rollout_view(rollout_coordinator& owner, const IceGrid::ApplicationDescriptor* target,
                            const rollout_driver* driver)
     : owner_{owner}, driver_{driver} {
   if (target == nullptr) return;
@@ -103,7 +103,7 @@ bool rollout_view::may_lack_steps(const rollout::record& progress) const {
     };
     if (std::ranges::any_of(progress.steps, is_newer_there)) return true;
   }
-  return state->past.last_forced_term > progress.term;
+  return state->origin.last_forced_term > progress.term;
 }
 
 }  // namespace muster::registry

@@ -4,7 +4,7 @@
 #include <set>
 #include <string>
 
-#include "muster/grid/registry/deploy/rollout_keeper.hpp"
+#include "muster/grid/registry/deploy/rollout_coordinator.hpp"
 #include "muster/grid/rollout/plan.hpp"
 
 namespace muster::registry {
@@ -15,7 +15,7 @@ class rollout_view final : public rollout::grid_view {
  public:
   /// `target` is the descriptor to deploy, or null for a rolling restart. `driver` runs the rollout, and is null during
   /// planning.
-  rollout_view(rollout_keeper& owner, const IceGrid::ApplicationDescriptor* target,
+  rollout_view(rollout_coordinator& owner, const IceGrid::ApplicationDescriptor* target,
                const rollout_driver* driver = nullptr);
 
   [[nodiscard]] rollout::scope changes() const;
@@ -32,7 +32,7 @@ class rollout_view final : public rollout::grid_view {
   [[nodiscard]] bool may_lack_steps(const rollout::record& progress) const override;
 
  private:
-  rollout_keeper& owner_;
+  rollout_coordinator& owner_;
   const service& replica_{owner_.changes().dependencies().service};
   const rollout_driver* const driver_;
   std::map<std::string, descriptor::server_entry> previous_;

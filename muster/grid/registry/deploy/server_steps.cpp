@@ -179,24 +179,24 @@ void reinstate(service& replica, const std::string& server, duration delay, cons
     replica.strand().post(then);
     return;
   }
-  const auto prove_or = [=, &replica](const std::function<void()>& if_still_withdrawn) {
-    prove(replica, server, /*stable_time=*/{}, [=, &replica](const auto&) {
+  const auto await_ready_or = [=, &replica](const std::function<void()>& if_still_withdrawn) {
+    await_ready(replica, server, /*stable_time=*/{}, [=, &replica](const auto&) {
       const auto state = replica.current();
       const bool is_withdrawn =
           serves(*state, server) && state->nodes.servers.find(server)->status.condition.is_withdrawn;
       is_withdrawn&& delay > duration{} ? if_still_withdrawn() : then();
     });
   };
-  // `prove` ends a withdrawal only after its delay, so retry every second while the server is still withdrawn. A node
-  // before 0.7.0 cannot end a withdrawal early, so there the server returns only after the original delay.
+  // `await_ready` ends a withdrawal only after its delay, so retry every second while the server is still withdrawn. A
+  // node before 0.7.0 cannot end a withdrawal early, so there the server returns only after the original delay.
   const auto retry_later = [=, &replica] {
     constexpr duration pause = std::chrono::seconds{1};
     withdraw(replica, server, pause, [=, &replica] { reinstate(replica, server, delay - pause, then); });
   };
-  prove_or([=, &replica] { withdraw(replica, server, /*delay=*/{}, [=] { prove_or(retry_later); }); });
+  await_ready_or([=, &replica] { withdraw(replica, server, /*delay=*/{}, [=] { await_ready_or(retry_later); }); });
 }
 
-void prove(service& replica, const std::string& server, duration stable_time, const admin_answer<void>& answer) {
+void await_ready(service& replica, const std::string& server, duration stable_time, const admin_answer<void>& answer) {
   const auto since_ms = last_failure_time(*replica.current(), server);
   const auto conclude = [=, &replica](const deployment::request_outcome& outcome) {
     if (!outcome && outcome.error().cause.code != errc::conflict) {  // `conflict`: the server is already active
@@ -209,7 +209,7 @@ void prove(service& replica, const std::string& server, duration stable_time, co
   if (deployed == nullptr) return conclude({});
   const auto& node = deployed->entry.node;
   if (!has_old_node(*state, deployed->entry)) {
-    return replica.nodes().send(node, node_protocol::prove_server{server}, conclude);
+    return replica.nodes().send(node, node_protocol::await_server_ready{server}, conclude);
   }
   const auto* reported = state->nodes.servers.find(server);
   if (reported != nullptr && !reported->status.is_enabled) return conclude({});
@@ -231,12 +231,12 @@ void observe(service& replica, const std::string& server, duration stable_time, 
   const auto conclude = [=, &replica, &strand](const result<void>& waited) {
     const auto failure = find_failure();
     if (!failure.empty()) return fail_with_last_lines(replica, server, failure, since, answer);
-    // Finally wait for one more passing health check (`prove`). The server may have just begun to fail, which its node
-    // reports only after several failed checks.
+    // Finally wait for one more passing health check (`await_ready`). The server may have just begun to fail, which its
+    // node reports only after several failed checks.
     const auto state = replica.current();
     const auto* latest = state->nodes.servers.find(server);
     if (waited && latest != nullptr && pid != 0 && latest->status.pid == pid) {
-      return prove(replica, server, /*stable_time=*/{}, answer);
+      return await_ready(replica, server, /*stable_time=*/{}, answer);
     }
     strand.post([answer, waited] { answer(waited ? admin_result<void>{} : registry::refuse(waited.error())); });
   };

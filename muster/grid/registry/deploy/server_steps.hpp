@@ -39,12 +39,12 @@ void withdraw(service& replica, const std::string& server, duration delay, const
 /// Returns a withdrawn server to service discovery, if it is still healthy. `delay` is the value that was passed to
 /// `withdraw`.
 void reinstate(service& replica, const std::string& server, duration delay, const std::function<void()>& then);
-/// Starts the server and waits until it is healthy; see `node_protocol::prove_server`. A node of release 0.1.0 only
-/// starts the server. The server must then stay healthy for `stable_time`. An error names the server, and includes the
-/// last lines of its output.
-void prove(service& replica, const std::string& server, duration stable_time, const admin_answer<void>& answer);
-/// The second part of `prove`: watches the server for `stable_time`. Call it on the strand, when the server has just
-/// passed its check.
+/// Starts the server and waits until it is healthy; see `node_protocol::await_server_ready`. A node of release 0.1.0
+/// only starts the server. The server must then stay healthy for `stable_time`. An error names the server, and includes
+/// the last lines of its output.
+void await_ready(service& replica, const std::string& server, duration stable_time, const admin_answer<void>& answer);
+/// The second part of `await_ready`: watches the server for `stable_time`. Call it on the strand, when the server has
+/// just passed its check.
 void observe(service& replica, const std::string& server, duration stable_time, const admin_answer<void>& answer);
 /// Fails `answer` with `message`, followed by the last lines of the server's output. If a process has failed after
 /// `since_ms`, these are the lines of that process, although another may be running by now.

@@ -41,11 +41,11 @@ bool may_be_container(const std::string& host, const descriptor::server_entry& s
 
 }  // namespace
 
-bool is_machine(const registrant& caller, const trust::machine_book& machines) { return machines.has(caller.name); }
+bool is_machine(const registrant& caller, const trust::machine_table& machines) { return machines.has(caller.name); }
 
 registration_outcome may_speak_for(const registrant& caller, const descriptor::server_entry& server,
                                    const std::string& adapter, const published_state& state,
-                                   const trust::machine_book& machines) {
+                                   const trust::machine_table& machines) {
   if (caller.name == server.node) return {};
   const auto host = config::without_port(caller.address);
   const bool is_on_node = !host.empty() && host == machines.get(server.node).node_host;

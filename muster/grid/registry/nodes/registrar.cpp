@@ -176,7 +176,7 @@ void registrar::register_on_master(adapter_registration registration, registrati
     return refuse_after_barrier(std::move(allowed).error(), std::move(done));
   }
   auto request = std::make_shared<const adapter_registration>(std::move(registration));
-  if (options_.is_moving) seen_.insert(request->adapter_id);
+  if (options_.is_migrating) seen_.insert(request->adapter_id);
   catalog::change change;
   if (request->proxy.is_null()) {
     change = catalog::unset_adapter{request->adapter_id};
@@ -203,9 +203,9 @@ void registrar::register_on_master(const process_registration& registration, con
 }
 
 void registrar::refuse_after_barrier(registration_refusal refusal, registration_done done) {
-  driver_.barrier([refusal = std::move(refusal), done = std::move(done)](const result<replication::serial>& proof) {
-    done(tl::unexpected{proof ? refusal
-                              : registration_refusal{registration_failure::unavailable, proof.error().message}});
+  driver_.barrier([refusal = std::move(refusal), done = std::move(done)](const result<replication::serial>& confirmed) {
+    done(tl::unexpected{
+        confirmed ? refusal : registration_refusal{registration_failure::unavailable, confirmed.error().message}});
   });
 }
 

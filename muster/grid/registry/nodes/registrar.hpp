@@ -11,7 +11,7 @@
 #include "muster/grid/registry/state/audit_trail.hpp"
 #include "muster/grid/registry/state/published_state.hpp"
 #include "muster/grid/registry/state/registration.hpp"
-#include "muster/grid/trust/machine_book.hpp"
+#include "muster/grid/trust/machine_table.hpp"
 
 namespace muster::registry {
 
@@ -25,7 +25,7 @@ class registrar {
   struct options {
     std::string replica_name;
     bool dynamic_registration{false};
-    bool is_moving{false};  ///< a migration from IceGrid is in progress
+    bool is_migrating{false};  ///< a migration from IceGrid is in progress
   };
 
   struct ports {
@@ -36,7 +36,7 @@ class registrar {
     transport& peers;
     event_log& log;
     audit_trail& audit;
-    const trust::machine_book& machines;
+    const trust::machine_table& machines;
     /// Proposes a change if `admit_change` allows it. Called on the strand.
     std::function<void(catalog::change, replication_driver::change_done)> propose;
   };
@@ -85,7 +85,7 @@ class registrar {
   transport& peers_;
   event_log& log_;
   audit_trail& audit_;
-  const trust::machine_book& machines_;
+  const trust::machine_table& machines_;
   const decltype(ports::propose) propose_;
   std::set<std::string> seen_;
 };

@@ -45,7 +45,7 @@ void condition_watch::begin_probe() {
     strand_.at(strand_.now() + probe_interval, [this] { begin_probe(); });
     return;
   }
-  await_probe(strand_.now() + node_protocol::disk_patience);
+  await_probe(strand_.now() + node_protocol::disk_timeout);
 }
 
 void condition_watch::await_probe(instant deadline) {

@@ -91,7 +91,7 @@ result<void> admit_change(catalog::change& change, const published_state& state,
                 "this grid does not accept deployments (Muster.Registry.Deployments=0); with `muster agent`, use --tls "
                 "instead of --insecure");
   }
-  if (state.is_moving && (deploys(change) || std::holds_alternative<catalog::remove_application>(change))) {
+  if (state.is_migrating && (deploys(change) || std::holds_alternative<catalog::remove_application>(change))) {
     return fail(errc::conflict,
                 "applications cannot change during the migration from IceGrid, because IceGrid's nodes would delete "
                 "the servers that IceGrid's registry does not know; finish the migration first");

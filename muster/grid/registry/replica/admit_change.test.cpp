@@ -48,7 +48,7 @@ TEST_F(the_admission_of_a_change, fails_only_for_deployments_if_the_grid_accepts
 }
 
 TEST_F(the_admission_of_a_change, fails_for_applications_during_a_migration) {
-  state.is_moving = true;
+  state.is_migrating = true;
   EXPECT_EQ(admit(sync_of()).error().code, errc::conflict);
   EXPECT_EQ(admit(catalog::remove_application{"web"}).error().code, errc::conflict);
   EXPECT_TRUE(admit(catalog::remove_adapter{"A"}));

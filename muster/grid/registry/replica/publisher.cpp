@@ -41,7 +41,7 @@ publisher::publisher(options settings, ports dependencies)
       directory_{std::move(settings.own_report)},
       builtins_{std::make_shared<const locator::well_known>()},
       services_{wall_clock_ms_(), settings.services} {
-  if (settings.is_moving) move_trouble_.emplace();
+  if (settings.is_migrating) migration_problem_.emplace();
 }
 
 void publisher::start(observer on_published) {
@@ -63,8 +63,8 @@ void publisher::republish() {
   state->role = replica.own_role();
   state->is_serving = driver_.is_serving();
   state->accepts_changes = replica.accepts_changes();
-  state->is_cut_off = replica.is_cut_off();
-  state->is_outdated = replica.is_outdated();
+  state->is_partitioned = replica.is_partitioned();
+  state->is_stale = replica.is_stale();
   state->better_replica = better_replica_of(replica);
   state->members = directory().members();
   if (state->role == replication::role::master) {
@@ -79,17 +79,17 @@ void publisher::republish() {
   state->term = replica.history().terms.current();
   for (const auto& [term, first] : replica.history().terms.steps()) {
     if (term.is_begun_by_copy() || term.origin() == replication::term_origin::decision) {
-      state->past.last_forced_term = term.number;
+      state->origin.last_forced_term = term.number;
     }
   }
   state->serial = replica.history().last;
-  state->past.is_lost = replica.meta().lost.has_value();
-  state->past.is_just_restored = replica.is_just_restored();
-  state->past.awaits_role = replica.has_database() && !replica.meta().last_role;
-  state->past.awaits_founding = replica.awaits_founding();
+  state->origin.is_lost = replica.meta().lost.has_value();
+  state->origin.is_just_restored = replica.is_just_restored();
+  state->origin.awaits_role = replica.has_database() && !replica.meta().last_role;
+  state->origin.awaits_bootstrap = replica.awaits_bootstrap();
   const auto last = current();
-  state->past.is_unconfirmed =
-      !last || (last->past.is_unconfirmed && last->term == state->term && state->replicas->replicas.size() <= 1);
+  state->origin.is_unconfirmed =
+      !last || (last->origin.is_unconfirmed && last->term == state->term && state->replicas->replicas.size() <= 1);
   state->trouble = replica.trouble();
   state->problems = tracker_.current();
   // Update the services immediately instead of at the end of the turn, so that a caller can read its own registration.
@@ -97,7 +97,7 @@ void publisher::republish() {
   state->services = services_.current();
   state->knows_services = knows_services_;
   state->cluster = cluster_;
-  state->is_moving = move_trouble_.has_value();
+  state->is_migrating = migration_problem_.has_value();
   is_examined_ = false;
   problems_.log_new(state->view.state, log_);
   on_published_(*state);
@@ -122,9 +122,9 @@ void publisher::republish_if_trouble_changed() {
   if (const auto* own = directory_.active()->find(name_); own != nullptr && own->published.is_master != is_master) {
     return republish_replicas();
   }
-  if (replica.is_outdated() != state->is_outdated || better_replica_of(replica) != state->better_replica ||
+  if (replica.is_stale() != state->is_stale || better_replica_of(replica) != state->better_replica ||
       replica.trouble() != state->trouble || replica.accepts_changes() != state->accepts_changes ||
-      replica.is_cut_off() != state->is_cut_off) {
+      replica.is_partitioned() != state->is_partitioned) {
     republish();
   }
 }
@@ -143,7 +143,7 @@ void publisher::show_stall(std::shared_ptr<const published_state> seen, const st
     state->role = replication::role::slave;
     state->phase = replication::phase::stepped_down;
     state->accepts_changes = false;
-    state->is_outdated = true;
+    state->is_stale = true;
     state->view_with_kept.reset();
     if (const auto* master = seen->replicas->find(successor)) state->better_replica = master->published.client;
     state->master_name = state->last_master_name = successor;
@@ -206,15 +206,15 @@ void publisher::update_problems() {
                                     directory_.examined_views(*state, local()),
                                     state->services,
                                     lost_agents_,
-                                    state->is_serving ? move_trouble_ : std::nullopt};
+                                    state->is_serving ? migration_problem_ : std::nullopt};
   for (const auto& entry : tracker_.update(std::move(observed), wall_clock_ms_())) log_.write(entry);
   if (!state->problems.is_same_as(tracker_.current())) republish();
   is_examined_ = true;
 }
 
-void publisher::set_move_trouble(std::string trouble) {
+void publisher::set_migration_problem(std::string trouble) {
   strand_.post([this, trouble = std::move(trouble)] {
-    if (std::exchange(move_trouble_, trouble) != trouble) is_examined_ = false;
+    if (std::exchange(migration_problem_, trouble) != trouble) is_examined_ = false;
   });
 }
 

@@ -27,7 +27,7 @@ class publisher {
     std::string instance_name;
     replica_report own_report;  ///< `published.name` is this replica's name
     config::service_settings services;
-    bool is_moving{false};  ///< a migration from IceGrid is in progress
+    bool is_migrating{false};  ///< a migration from IceGrid is in progress
   };
 
   struct ports {
@@ -80,7 +80,7 @@ class publisher {
   /// Reports that the machine no longer has this address of the replica. An empty text clears the problem.
   void set_lost_address(std::string address);
   /// Reports a problem of the migration from IceGrid. An empty text clears it.
-  void set_move_trouble(std::string trouble);
+  void set_migration_problem(std::string trouble);
   /// Passes the list of all replicas and the replication status, taken at the same moment, to `done`. A stalled replica
   /// lists only itself.
   void list_replicas(std::function<void(const replica_directory::views&, const replication::status&)> done);
@@ -115,7 +115,7 @@ class publisher {
   services::kept_programs kept_{instance_name_};
   services::view_builder services_;
   bool knows_services_{false};
-  std::optional<std::string> move_trouble_;
+  std::optional<std::string> migration_problem_;
   application_problems problems_;
   problems::problem_tracker tracker_;
   bool is_examined_{false};  ///< the problems are up to date with the current state

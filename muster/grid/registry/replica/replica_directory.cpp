@@ -183,8 +183,8 @@ replica_directory::views replica_directory::examined_views(const published_state
     }
     for (const auto& slave : master->full_slaves) view_of(slave, missing).is_full = true;
   }
-  for (const auto& [other, text] : (master != nullptr ? *master : *own_).disputes)
-    view_of(other, present).dispute = text;
+  for (const auto& [other, text] : (master != nullptr ? *master : *own_).conflicts)
+    view_of(other, present).conflict = text;
   for (const auto& replica : active_->replicas) {
     auto& view = view_of(replica.published.name, present);
     view.undecided_tail = replica.undecided_tail;

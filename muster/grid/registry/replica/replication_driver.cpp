@@ -179,10 +179,10 @@ void replication_driver::perform_effects() {
     had_effects = true;
   }
   has_served_ = is_serving();
-  const bool may_lack_changes = replica_->is_outdated() || (replica_->own_role() == replication::role::slave &&
-                                                            replica_->current_phase() != replication::phase::active);
-  if (has_served_ && std::exchange(is_marked_outdated_, may_lack_changes) != may_lack_changes) {
-    tails_.mark_outdated(may_lack_changes);
+  const bool may_lack_changes = replica_->is_stale() || (replica_->own_role() == replication::role::slave &&
+                                                         replica_->current_phase() != replication::phase::active);
+  if (has_served_ && std::exchange(is_marked_stale_, may_lack_changes) != may_lack_changes) {
+    tails_.mark_stale(may_lack_changes);
   }
   if (!had_effects) return;
   metrics_.measure_catalog(machine_.published());

@@ -117,7 +117,7 @@ class replication_driver {
   std::uint64_t last_ticket_{0};
   std::string undecided_tail_;
   instant tails_due_{};
-  std::optional<bool> is_marked_outdated_;
+  std::optional<bool> is_marked_stale_;
   bool has_served_{false};  ///< keeps the replica serving while a role change repeats the start-up phases
 };
 

@@ -37,7 +37,7 @@ void describe_replication(replica_report& report, const replication_driver& driv
   const auto& core = driver.replica();
   report.refuses_changes = core.current_phase() == replication::phase::serving &&
                            (!core.can_acknowledge(now) || report.condition.has_failing_disk());
-  report.disputes = core.open_disputes(now);
+  report.conflicts = core.open_conflicts(now);
   report.undecided_tail = driver.undecided_tail();
   report.slaves.clear();
   report.full_slaves.clear();

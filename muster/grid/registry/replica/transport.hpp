@@ -54,7 +54,7 @@ class diverged_tail_files {
   /// Backs up this replica's database before a rejoin replaces it with the master's. Returns the backup's directory.
   [[nodiscard]] virtual result<std::string> save_database(const backup& data) = 0;
   /// Records on disk whether the replica is stale, because `muster db backup` sees only the files.
-  virtual void mark_outdated(bool /*is_outdated*/) {}
+  virtual void mark_stale(bool /*is_stale*/) {}
 };
 
 }  // namespace muster::registry

@@ -21,7 +21,7 @@ void agent_registry::publish() {
 void agent_registry::serve() {
   const auto state = ports_.publisher.current();
   update_facts(*state);
-  hub_.handle_standing(state->is_outdated, ports_.strand.now());
+  hub_.handle_staleness(state->is_stale, ports_.strand.now());
   auto effects = hub_.poll_ready(state->services, state->knows_services, facts_, ports_.strand.now());
   for (const auto& entry : effects.events) ports_.log.write(entry);
   for (auto& [links, content] : effects.messages) {
@@ -30,8 +30,8 @@ void agent_registry::serve() {
   }
   roster_.follow(effects.presence, *state, ports_.strand.now());
   ports_.publisher.set_lost_agents(roster_.lost());
-  for (auto& wanted : effects.wakes) ports_.waker.wake(std::move(wanted));
-  for (auto& [link, content] : effects.tunnel) {
+  for (auto& wanted : effects.wakes) ports_.on_demand_starter.wake(std::move(wanted));
+  for (auto& [link, content] : effects.http_forwarder) {
     auto* call = std::get_if<agents::http_call>(&content);
     call != nullptr ? begin_call(link, std::move(*call))
                     : cancel_calls(link, std::get<agents::http_cancel>(content).id);
@@ -64,10 +64,10 @@ void agent_registry::update_facts(const published_state& state) {
   if (replicas_ == state.replicas && master_name_ == state.master_name) return;
   replicas_ = state.replicas;
   master_name_ = state.master_name;
-  auto picture = picture_of(state);
-  facts_.knows_master = picture.knows_master;
-  facts_.leader = std::move(picture.leader);
-  facts_.peers = std::move(picture.peers);
+  auto snapshot = snapshot_of(state);
+  facts_.knows_master = snapshot.knows_master;
+  facts_.leader = std::move(snapshot.leader);
+  facts_.peers = std::move(snapshot.peers);
 }
 
 void agent_registry::begin_call(agents::link_id link, agents::http_call call) {

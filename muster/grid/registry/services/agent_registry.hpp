@@ -11,8 +11,8 @@
 #include "muster/base/executor.hpp"
 #include "muster/grid/registry/nodes/node_registry.hpp"
 #include "muster/grid/registry/replica/publisher.hpp"
-#include "muster/grid/registry/services/roster_keeper.hpp"
-#include "muster/grid/registry/services/waker.hpp"
+#include "muster/grid/registry/services/agent_tracker.hpp"
+#include "muster/grid/registry/services/on_demand_starter.hpp"
 #include "muster/grid/services/agents/hub.hpp"
 
 namespace muster::registry {
@@ -35,7 +35,7 @@ class agent_registry {
     event_log& log;
     registry::publisher& publisher;
     node_registry& nodes;
-    registry::waker& waker;
+    registry::on_demand_starter& on_demand_starter;
     std::function<std::int64_t()> wall_clock_ms;
   };
 
@@ -60,7 +60,7 @@ class agent_registry {
   /// server is deployed on it. Any thread may call it.
   void retire(const std::string& name, std::function<void(const result<void>&)> done);
 
-  [[nodiscard]] roster_keeper& roster() noexcept { return roster_; }
+  [[nodiscard]] agent_tracker& roster() noexcept { return roster_; }
   [[nodiscard]] bool awaits_agents() const noexcept { return hub_.reports().awaits_agents(); }
   [[nodiscard]] instant next_deadline() const noexcept { return hub_.next_deadline(); }
 
@@ -76,7 +76,7 @@ class agent_registry {
   /// equals the session timeout, since the monotonic clock starts at zero at boot.
   const instant old_sessions_end_;
   agents::hub hub_;
-  roster_keeper roster_;
+  agent_tracker roster_;
   agents::grid_facts facts_;
   // The inputs from which `facts_` was last computed.
   catalog::token_map tokens_;

@@ -36,8 +36,8 @@ void instance_registry::edit(const requester& caller, catalog::service_edit want
 }
 
 void instance_registry::answer_after_barrier(result<void> answer, const edit_done& done) const {
-  ports_.barrier([answer = std::move(answer), done](const result<replication::serial>& proof) {
-    done(proof ? answer : fail(proof.error()));
+  ports_.barrier([answer = std::move(answer), done](const result<replication::serial>& confirmed) {
+    done(confirmed ? answer : fail(confirmed.error()));
   });
 }
 

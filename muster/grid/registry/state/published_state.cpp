@@ -39,11 +39,11 @@ std::string client_address_of(const replica_report* replica) {
 
 }  // namespace
 
-services::picture picture_of(const published_state& state) {
-  services::picture out{.services = state.services,
-                        .local = {.instances = state.view.state.services().instances},
-                        .knows_master = !state.master_name.empty(),
-                        .leader = client_address_of(state.replicas->find(state.master_name))};
+services::snapshot snapshot_of(const published_state& state) {
+  services::snapshot out{.services = state.services,
+                         .local = {.instances = state.view.state.services().instances},
+                         .knows_master = !state.master_name.empty(),
+                         .leader = client_address_of(state.replicas->find(state.master_name))};
   for (const auto& replica : state.replicas->replicas) out.peers.push_back(client_address_of(&replica));
   return out;
 }

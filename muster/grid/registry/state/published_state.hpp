@@ -16,13 +16,13 @@
 #include "muster/grid/registry/state/replica_report.hpp"
 #include "muster/grid/replication/protocol/messages.hpp"
 #include "muster/grid/services/cluster_state.hpp"
-#include "muster/grid/services/picture.hpp"
 #include "muster/grid/services/problems/problem.hpp"
+#include "muster/grid/services/snapshot.hpp"
 
 namespace muster::registry {
 
 /// Facts about the origin of a replica's database, such as a restore or a forced promotion.
-struct database_past {
+struct database_origin {
   /// The number of the last term that began with a forced promotion or on a copy of the database. Such a term may lack
   /// acknowledged changes.
   std::uint64_t last_forced_term{0};
@@ -32,7 +32,7 @@ struct database_past {
   bool is_just_restored{false};
   /// The database was restored, and its replica has since neither become the master nor caught up with one.
   bool awaits_role{false};
-  bool awaits_founding{false};  ///< this replica is empty, and waits for the grid to be bootstrapped
+  bool awaits_bootstrap{false};  ///< this replica is empty, and waits for the grid to be bootstrapped
   /// True if nothing has confirmed this replica's data since the process started: it has neither begun a term nor
   /// served together with another replica. With an arbiter, every master begins a term, which clears this flag.
   bool is_unconfirmed{false};
@@ -73,9 +73,9 @@ struct published_state {
   /// This replica is a master and accepts changes.
   bool accepts_changes{false};
   /// True if the arbiter's record shows a live master that this replica cannot reach.
-  bool is_cut_off{false};
+  bool is_partitioned{false};
   /// True if this replica is stale: it knows that it may be missing changes.
-  bool is_outdated{false};
+  bool is_stale{false};
   /// The client endpoints of a more up-to-date replica, which clients should use while this one is stale. Null if none
   /// is known.
   catalog::encoded_proxy better_replica;
@@ -89,7 +89,7 @@ struct published_state {
   replication::phase phase{replication::phase::asking};
   replication::term term;
   replication::serial serial;
-  database_past past;
+  database_origin origin;
   /// A message for the operator: what is wrong and what to do. Empty while all is well.
   std::string trouble;
   problems::problem_map problems;
@@ -99,7 +99,7 @@ struct published_state {
   bool knows_services{false};
   std::shared_ptr<const services::cluster_state> cluster;  ///< null unless this replica has joined an actor cluster
   bool is_stalled{false};                                  ///< the strand hangs, for example in a disk write
-  bool is_moving{false};                                   ///< a migration from IceGrid is in progress
+  bool is_migrating{false};                                ///< a migration from IceGrid is in progress
 
   /// Whether this replica is stalled, and another master has taken over.
   [[nodiscard]] bool is_stuck() const noexcept {
@@ -109,7 +109,7 @@ struct published_state {
   /// Whether this master has restarted, and has not heard from its slaves since. One of them may have been promoted
   /// meanwhile.
   [[nodiscard]] bool may_have_been_replaced() const noexcept {
-    return accepts_changes && past.is_unconfirmed && members->size() > 1;
+    return accepts_changes && origin.is_unconfirmed && members->size() > 1;
   }
 
   /// Returns the view from which clients are answered. Unlike `view`, which administrators see, it includes the servers
@@ -147,6 +147,6 @@ struct published_state {
 using state_source = std::function<std::shared_ptr<const published_state>()>;
 
 /// The state as Consul's clients see it.
-[[nodiscard]] services::picture picture_of(const published_state& state);
+[[nodiscard]] services::snapshot snapshot_of(const published_state& state);
 
 }  // namespace muster::registry

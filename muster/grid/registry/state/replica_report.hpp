@@ -36,7 +36,7 @@ struct report_tail {
   std::map<std::string, std::string> slaves{};
   agents::roster_summary roster{};
   /// Maps each replica whose data or role conflicts with this replica's to a message for the operator.
-  std::map<std::string, std::string> disputes{};
+  std::map<std::string, std::string> conflicts{};
 
   trust::revocations revoked{};  ///< the revoked certificates; since 0.5.0
   /// The first file of diverged changes that an operator has yet to apply or discard; since 0.6.0.

@@ -50,7 +50,7 @@ TEST(a_replicas_report, has_the_golden_bytes_with_each_appended_part) {
   sample.roster = {.started_ms = 300, .lost = {{"l", 5}}, .forgotten = {"f"}};
   expect_golden_report("with_members", sample);
 
-  sample.disputes = {{"x", "y"}};
+  sample.conflicts = {{"x", "y"}};
   expect_golden_report("with_disputes", sample);
 }
 

@@ -17,7 +17,7 @@ pending_daemon::reason reason_of(bool is_connected, const std::string& version) 
 
 std::vector<pending_daemon> find_pending(const trust::revocations::value_type& entry, const published_state& state,
                                          const std::vector<problems::replica_view>& replicas,
-                                         const agents::lost_agents& lost, const trust::machine_book& machines) {
+                                         const agents::lost_agents& lost, const trust::machine_table& machines) {
   std::vector<pending_daemon> out;
   for (const auto& replica : replicas) {
     const auto* active = state.replicas->find(replica.name);

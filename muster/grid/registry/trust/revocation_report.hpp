@@ -7,7 +7,7 @@
 
 #include "muster/grid/registry/state/published_state.hpp"
 #include "muster/grid/services/problems/findings.hpp"
-#include "muster/grid/trust/machine_book.hpp"
+#include "muster/grid/trust/machine_table.hpp"
 #include "muster/grid/trust/revocations.hpp"
 
 namespace muster::registry {
@@ -27,7 +27,7 @@ struct pending_daemon {
                                                        const published_state& state,
                                                        const std::vector<problems::replica_view>& replicas,
                                                        const agents::lost_agents& lost,
-                                                       const trust::machine_book& machines);
+                                                       const trust::machine_table& machines);
 
 /// Returns the programs whose descriptors the machine has received, as far as this replica knows, in sorted order. A
 /// machine that ran a replica has received all descriptors.

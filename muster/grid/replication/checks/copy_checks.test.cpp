@@ -57,10 +57,10 @@ TEST(a_restored_copy, steps_down_with_its_own_changes_and_the_master_reports_it_
   grid.meet();
   EXPECT_TRUE(grid.is("a", phase::serving) && grid.is("b", phase::active) && grid.is("spare", phase::stepped_down));
   EXPECT_TRUE(grid.at("spare").machine->published.contains("own"));
-  EXPECT_TRUE(grid.at("a").replica->open_disputes(grid.now()).contains("a"));
+  EXPECT_TRUE(grid.at("a").replica->open_conflicts(grid.now()).contains("a"));
   grid.crash("spare");
   grid.run(30s);
-  EXPECT_TRUE(grid.at("a").replica->open_disputes(grid.now()).empty());
+  EXPECT_TRUE(grid.at("a").replica->open_conflicts(grid.now()).empty());
 }
 
 TEST(a_restored_copy, keeps_the_master_neither_from_restarting_nor_from_handing_over) {
@@ -222,18 +222,18 @@ TEST(a_damaged_master, says_why_it_does_not_follow_a_master_that_lacks_replicate
   EXPECT_TRUE(grid.is("a", phase::refused));
 }
 
-TEST(other_rows_at_the_same_serial, are_a_dispute_until_the_slave_has_a_new_copy) {
+TEST(other_rows_at_the_same_serial, are_a_conflict_until_the_slave_has_a_new_copy) {
   grid_with_backup grid;
   grid.crash("b");
   grid.at("b").disk.live_copy.rows.begin()->second.back() = '7';
   auto options = cluster::defaults("b", role::slave);
   grid.start(options);
   grid.run(60s);
-  EXPECT_THAT(grid.at("a").replica->open_disputes(grid.now()).at("b"), HasSubstr("rows differ"));
+  EXPECT_THAT(grid.at("a").replica->open_conflicts(grid.now()).at("b"), HasSubstr("rows differ"));
   options.initdb_from_replica = "a";
   grid.start(options);
   grid.run(3s);
-  EXPECT_TRUE(grid.at("a").replica->open_disputes(grid.now()).empty());
+  EXPECT_TRUE(grid.at("a").replica->open_conflicts(grid.now()).empty());
 }
 
 TEST(a_slave_without_a_digest, is_not_reported_for_different_rows) {

@@ -11,10 +11,10 @@
 namespace muster::replication {
 
 /// Collects the evidence that all replicas are empty, which an empty replica needs before it creates a grid. Silence is
-/// no evidence, so the replica at each of `contact_book::locators` must have answered.
+/// no evidence, so the replica at each of `contact_table::locators` must have answered.
 class emptiness_check {
  public:
-  emptiness_check(const options& settings, const contact_book& contacts) noexcept
+  emptiness_check(const options& settings, const contact_table& contacts) noexcept
       : options_{settings}, contacts_{contacts} {}
 
   /// Called whenever another replica describes itself.
@@ -42,7 +42,7 @@ class emptiness_check {
   [[nodiscard]] duration answer_lifetime() const { return 2 * (options_.discovery_timeout + options_.retry_delay_max); }
 
   const options& options_;
-  const contact_book& contacts_;
+  const contact_table& contacts_;
   std::map<std::string, instant> answered_at_;     ///< the time of each locator's last answer
   std::map<std::string, instant> has_data_until_;  ///< by replica name: until when it counts as having data
   std::string candidate_;

@@ -92,7 +92,7 @@ conflict_message successor_message(const self_description& self, const self_desc
 /// database.
 std::string other_database_message(const self_description& slave, const self_description& master) {
   const auto may_replace = [](const history& source, const history& target) {
-    return !is_newly_founded(source) || source.last >= target.last;
+    return !is_newly_bootstrapped(source) || source.last >= target.last;
   };
   auto out = fmt::format(
       "slave '{}' has database {} and master '{}' has database {}: neither is a copy of the other. Correct the slave's "

@@ -27,7 +27,7 @@ namespace muster::replication {
 
 /// Whether a database has had no change except the creation of its first token. Such a database may come from a replica
 /// that lost its disk and bootstrapped again.
-[[nodiscard]] inline bool is_newly_founded(const history& own) noexcept { return own.last <= serial{1}; }
+[[nodiscard]] inline bool is_newly_bootstrapped(const history& own) noexcept { return own.last <= serial{1}; }
 
 /// Whether this database has, or once had, a copy on another replica.
 [[nodiscard]] inline bool has_been_replicated(const durable_meta& meta) noexcept {

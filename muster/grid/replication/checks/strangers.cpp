@@ -26,7 +26,7 @@ answer_verdict judge_answer(const self_description& asker, const self_descriptio
   // have replaced that database on purpose.
   if (way.is_configured && asker.phase == phase::copying) return answer_verdict::counts;
   // Keep the address of a replica that has lost its disk: searches must keep reaching it until it has rejoined.
-  if (keeps_role && is_newly_founded(sender.history)) {
+  if (keeps_role && is_newly_bootstrapped(sender.history)) {
     if (std::ranges::count(way.recorded, sender.name, &replica_info::name) != 0) return answer_verdict::ignored;
     const bool is_listed = way.is_configured && way.is_listed && sender.name != asker.name;
     // The address of a forgotten server may have been given to any machine, so only that server is taken back.

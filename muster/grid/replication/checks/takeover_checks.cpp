@@ -17,7 +17,8 @@ claim succeed_holder(const candidacy& slave, std::string reason, prng& random) {
   grid_record next = *slave.record;
   next.term = term::begun_by(term_origin::takeover, next.term.number + 1, random);
   next.slaves.push_back(std::exchange(next.holder, listing_of(slave.self)));
-  std::erase_if(next.slaves, [&](const listed_replica& other) { return other == next.holder || next.is_founding; });
+  std::erase_if(next.slaves,
+                [&](const listed_replica& other) { return other == next.holder || next.is_bootstrapping; });
   return {std::move(next), std::move(reason), slave.record->holder};
 }
 
@@ -37,8 +38,8 @@ bool would_stop_working_grid(const candidacy& slave) {
 
 claim_verdict check_listed_claim(const candidacy& slave, prng& random) {
   const grid_record& record = *slave.record;
-  const auto because = [&](std::string_view fate) {
-    return succeed_holder(slave, fmt::format("master '{}' {}", record.holder.name, fate), random);
+  const auto because = [&](std::string_view what_happened) {
+    return succeed_holder(slave, fmt::format("master '{}' {}", record.holder.name, what_happened), random);
   };
   const bool has_followed_holder = record.term == slave.self.history.terms.current();
   const bool has_new_holder = !has_followed_holder && !slave.is_expired && record.holder != listing_of(slave.self);
@@ -112,7 +113,7 @@ bool may_adopt(const candidacy& slave) {
 
 /// Decides whether to bootstrap a grid when both the arbiter and this replica are empty. It waits for the other
 /// replicas first, because one that starts more slowly may have data.
-claim_verdict check_founding(const candidacy& slave, prng& random) {
+claim_verdict check_bootstrap(const candidacy& slave, prng& random) {
   if (!slave.may_bootstrap) return std::nullopt;
   if (!slave.awaited_locators.empty()) {
     return fail(
@@ -124,7 +125,7 @@ claim_verdict check_founding(const candidacy& slave, prng& random) {
   return claim{{.database = uuid::random(random),
                 .term = {1, uuid::random(random)},
                 .holder = listing_of(slave.self),
-                .is_founding = true},
+                .is_bootstrapping = true},
                "the grid is new"};
 }
 
@@ -136,7 +137,7 @@ claim_verdict check_unlisted_claim(const candidacy& slave, const result<void>& u
     }
     if (may_adopt(slave)) return !record || slave.is_expired ? check_sole_claim(slave, random) : std::nullopt;
   } else if (!record) {
-    return check_founding(slave, random);
+    return check_bootstrap(slave, random);
   }
   if (!usable) return fail(usable.error());
   const auto has_data = [](const self_description& replica) { return replica.history.has_database(); };
@@ -204,7 +205,7 @@ result<std::optional<claim>> check_claim(const candidacy& slave, prng& random) {
   const auto usable =
       check_record(slave.record, slave.self.history).and_then([&] { return check_against_others(slave); });
   if (!usable && usable.error().code == errc::incompatible) return fail(usable.error());
-  if (usable && (slave.record->vouches_for(slave.self) || slave.record->is_founding)) {
+  if (usable && (slave.record->vouches_for(slave.self) || slave.record->is_bootstrapping)) {
     return check_listed_claim(slave, random);
   }
   if (slave.others && slave.awaits_lookup) return std::nullopt;

@@ -37,7 +37,7 @@ struct candidacy {
   /// The configured replica addresses that have not answered yet. A bootstrap waits for them.
   std::span<const std::string> awaited_locators{};
   std::string_view record_removal{};  ///< text for messages that says how to delete the arbiter's record
-  const contact_book* contacts{nullptr};
+  const contact_table* contacts{nullptr};
   bool was_paused{false};  ///< failover was paused in the last usable record
   std::size_t active_slaves_min{0};
   /// The search that found `others` may have missed a replica, because a DNS lookup is pending. That delays only the
@@ -55,7 +55,7 @@ struct claim {
 /// should wait. An error says what an operator must do.
 [[nodiscard]] result<std::optional<claim>> check_claim(const candidacy& slave, prng& random);
 
-/// Fails if a replica with this history cannot rely on the arbiter's record, because the record is missing, outdated or
+/// Fails if a replica with this history cannot rely on the arbiter's record, because the record is missing, stale or
 /// another grid's.
 [[nodiscard]] result<void> check_record(const std::optional<grid_record>& record, const history& own);
 

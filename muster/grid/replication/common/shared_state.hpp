@@ -97,7 +97,7 @@ struct shared_state {
   // This replica's knowledge of the other replicas:
   replication::replica_set replica_set;
   std::set<std::string> last_choices;  ///< see `replica::set_last_choices`
-  contact_book contacts{options.locators};
+  contact_table contacts{options.locators};
   emptiness_check emptiness{options, contacts};
   std::optional<conditions::higher_term_seen> higher_term;
 
@@ -133,9 +133,9 @@ struct shared_state {
 
   /// Returns the role override to store so that the replica next starts in the role `wanted`. Nothing if the
   /// configuration already gives that role.
-  [[nodiscard]] std::optional<appointment> appointment_as(replication::role wanted) const {
+  [[nodiscard]] std::optional<persisted_role> persisted_role_for(replication::role wanted) const {
     const bool is_needed = options.keeps_role || wanted != configured_role();
-    return is_needed ? std::optional{appointment{options.name, wanted}} : std::nullopt;
+    return is_needed ? std::optional{persisted_role{options.name, wanted}} : std::nullopt;
   }
 
   /// Text to append to a message about another replica, such as " ('Master' is at tcp -h host -p 4061)".

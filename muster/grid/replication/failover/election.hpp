@@ -23,7 +23,7 @@ class election {
   /// This slave starts no automatic failover before `backoff_end`, so that the other slaves can go first.
   election(shared_state& shared, record_watch& arbiter, follower& own_follower, instant backoff_end, instant now);
 
-  /// Starts a promotion. The answer to an arbiter call that is already in flight may be outdated, so only later calls
+  /// Starts a promotion. The answer to an arbiter call that is already in flight may be stale, so only later calls
   /// can make the promotion fail.
   void begin_promotion();
   void advance(instant now);

@@ -30,7 +30,7 @@ class an_old_master : public ::testing::Test, public cluster {
     run(3s);
     EXPECT_TRUE(answer(machine, call) != nullptr && answer(machine, call)->has_value()) << content;
   }
-  void cut_off() {
+  void start_partition() {
     cut("a", "b");
     cut("a", "c");
     run(5s);
@@ -49,11 +49,11 @@ class an_old_master : public ::testing::Test, public cluster {
     run(20s);
   }
   replica& old() { return *at("a").replica; }
-  std::string problem_at_b() { return at("b").replica->open_disputes(now())["Master"]; }
+  std::string problem_at_b() { return at("b").replica->open_conflicts(now())["Master"]; }
 };
 
-TEST_F(an_old_master, that_was_cut_off_saves_its_changes_and_follows_without_a_restart) {
-  cut_off();
+TEST_F(an_old_master, that_was_partitioned_saves_its_changes_and_follows_without_a_restart) {
+  start_partition();
   change("a", "own=1");
   promote_b();
   change("b", "two=2");
@@ -61,7 +61,7 @@ TEST_F(an_old_master, that_was_cut_off_saves_its_changes_and_follows_without_a_r
   EXPECT_TRUE(is("a", phase::active));
   EXPECT_EQ(at("a").machine->published, at("b").machine->published);
   EXPECT_TRUE(at("a").tails.at(0).needs_decision);
-  EXPECT_FALSE(old().is_outdated());
+  EXPECT_FALSE(old().is_stale());
   EXPECT_EQ(old().trouble() + problem_at_b(), "");
 }
 
@@ -99,7 +99,7 @@ TEST_F(an_old_master, does_not_undo_a_promotion_that_had_no_change_and_no_slave)
 }
 
 TEST_F(an_old_master, that_has_missed_its_successor_at_a_common_start_takes_no_change) {
-  cut_off();
+  start_partition();
   promote_b();
   heal_all();
   old().handle_listening(now());
@@ -109,7 +109,7 @@ TEST_F(an_old_master, that_has_missed_its_successor_at_a_common_start_takes_no_c
 }
 
 TEST_F(an_old_master, takes_no_first_change_if_its_successor_has_started_just_after_its_search) {
-  cut_off();
+  start_partition();
   promote_b();
   old().handle_listening(now());
   run(5s);
@@ -120,7 +120,7 @@ TEST_F(an_old_master, takes_no_first_change_if_its_successor_has_started_just_af
 }
 
 TEST_F(an_old_master, with_its_successors_name_sends_clients_on_while_that_runs_and_is_its_problem) {
-  cut_off();
+  start_partition();
   restart_b_as_master();
   meet();
   EXPECT_TRUE(is("a", phase::stepped_down));
@@ -129,7 +129,7 @@ TEST_F(an_old_master, with_its_successors_name_sends_clients_on_while_that_runs_
   crash("b");
   crash("c");
   meet();
-  EXPECT_TRUE(old().is_outdated() && !old().better_replica());
+  EXPECT_TRUE(old().is_stale() && !old().better_replica());
 }
 
 TEST_F(an_old_master, sends_no_clients_to_a_rival_that_will_step_down_too) {
@@ -148,7 +148,7 @@ TEST_F(an_old_master, sends_no_clients_to_a_rival_that_will_step_down_too) {
 }
 
 TEST_F(an_old_master, that_cannot_save_all_its_changes_keeps_them_and_is_its_successors_problem) {
-  cut_off();
+  start_partition();
   for (const auto* key : {"w=", "x=", "y=", "z="}) change("a", key + std::string(600, '.'));
   promote_b();
   meet();
@@ -160,12 +160,12 @@ TEST_F(an_old_master, that_cannot_save_all_its_changes_keeps_them_and_is_its_suc
 TEST_F(an_old_master, is_not_deposed_by_the_word_of_a_node) {
   old().handle_later_term("a node knows term 2", now());
   change("a", "two=2");
-  EXPECT_TRUE(old().is_outdated());
+  EXPECT_TRUE(old().is_stale());
   EXPECT_EQ(old().trouble(), "a node knows term 2");
 }
 
 TEST_F(an_old_master, serves_again_when_the_original_files_are_back_and_nothing_has_changed) {
-  cut_off();
+  start_partition();
   restart_b_as_master();
   meet();
   boot("b", "b");

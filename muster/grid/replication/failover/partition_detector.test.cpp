@@ -49,13 +49,13 @@ TEST_F(a_slave_without_its_master, has_time_to_find_a_new_one) {
   EXPECT_TRUE(read(/*is_renewed=*/true));
 }
 
-TEST(a_slave_with_an_arbiter, is_cut_off_while_a_master_that_it_cannot_reach_renews_the_record) {
+TEST(a_slave_with_an_arbiter, is_partitioned_while_a_master_that_it_cannot_reach_renews_the_record) {
   testing::cluster grid;
   auto settings = testing::cluster::defaults("b", role::slave);
   settings.has_arbiter = true;
   grid.start(settings);
   replica& slave = *grid.at("b").replica;
-  EXPECT_FALSE(slave.is_cut_off());
+  EXPECT_FALSE(slave.is_partitioned());
   prng random{1};
   grid_record record{.database = uuid::random(random),
                      .term = term::begun_by(term_origin::decision, 1, random),
@@ -64,7 +64,7 @@ TEST(a_slave_with_an_arbiter, is_cut_off_while_a_master_that_it_cannot_reach_ren
     slave.handle_arbiter_answer(arbiter::record{std::to_string(record.renewal), to_text(record)}, grid.now());
     grid.run(std::chrono::seconds{1});
   }
-  EXPECT_TRUE(slave.is_cut_off());
+  EXPECT_TRUE(slave.is_partitioned());
 }
 
 }  // namespace

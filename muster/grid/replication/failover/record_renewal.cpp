@@ -74,7 +74,7 @@ result<void> record_renewal::check_renewal(instant now) {
   return !usable && usable.error().code == errc::conflict && may_recreate_record(now) ? result<void>{} : usable;
 }
 
-// A master may recreate a missing or outdated record only if it has not been replaced. Either an operator's promotion
+// A master may recreate a missing or stale record only if it has not been replaced. Either an operator's promotion
 // or the answers of the other replicas must confirm that.
 bool record_renewal::may_recreate_record(instant now) {
   if (shared_.operation.get<operations::promotion>() != nullptr) return true;

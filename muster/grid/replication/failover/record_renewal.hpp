@@ -44,7 +44,7 @@ class record_renewal {
   record_watch::call_number confirming_call_;
   record_watch::call_number call_before_request_{0};
   /// When this master began to ask the other replicas whether it was replaced. Set only while the arbiter's record is
-  /// missing or outdated.
+  /// missing or stale.
   std::optional<instant> term_check_began_at_;
   instant deadline_{};
 };

@@ -71,7 +71,7 @@ void switchover_runner::resign_if_drained() {
   if (!is_drained || !shipper_.has_answered_ping(successor) || !shared_.is_store_idle()) return;
   auto meta = shared_.journal.meta();
   meta.last_role = role::slave;
-  meta.appointed = shared_.appointment_as(role::slave);
+  meta.appointed = shared_.persisted_role_for(role::slave);
   meta.abandoned.reset();
   shared_.begin_write(write_purpose::role, shared_.journal.begin_meta(std::move(meta)));
   running()->reached = stage::resigning;
@@ -89,7 +89,7 @@ bool switchover_runner::handle_resignation_stored(const result<void>& outcome, i
   const std::string& successor = running()->successor;
   if (running()->is_for_full_disk) shared_.memory.ignores_full_disk_until = now + options.full_disk_handover_interval;
   const auto text = fmt::format("master '{}' has handed over to '{}'", options.name, successor);
-  shipper_.appoint(successor, text);
+  shipper_.designate(successor, text);
   leader_.stop(refusal::not_master, {errc::not_master, text});
   shared_.report(event_kind::became_slave, options.name, text);
   running()->reached = stage::awaiting_successor;

@@ -137,7 +137,7 @@ TEST_P(a_handover, that_a_power_cut_interrupts_makes_no_two_masters_and_can_be_r
   EXPECT_TRUE(grid.is("M", phase::active));
 }
 
-/// A replica that has founded a grid, and reaches only its arbiter.
+/// A replica that has bootstrapped a grid, and reaches only its arbiter.
 struct a_sole_holder : ::testing::Test {
   a_sole_holder() {
     auto settings = cluster::defaults(name, role::slave);

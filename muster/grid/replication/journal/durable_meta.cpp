@@ -41,7 +41,7 @@ bytes encode(const durable_meta& meta) {
     out.size(abandoned.last.value());
   }
   if (needs_version_3) {
-    const auto appointed = meta.appointed.value_or(appointment{});
+    const auto appointed = meta.appointed.value_or(persisted_role{});
     out.string(appointed.name);
     out.u8(static_cast<std::uint8_t>(appointed.role));
     out.id(meta.disk);
@@ -81,7 +81,7 @@ result<durable_meta> decode_meta(byte_view input) {
     if (abandoned.term != 0) out.abandoned = abandoned;
   }
   if (version > 2) {
-    const appointment appointed{std::string{in.string()}, get_enum(in, role::slave)};
+    const persisted_role appointed{std::string{in.string()}, get_enum(in, role::slave)};
     if (!appointed.name.empty()) out.appointed = appointed;
     out.disk = in.id();
   }
@@ -108,7 +108,7 @@ durable_meta after_loss(const durable_meta& verified) {
 
 role role_at_start(const options& configured, const durable_meta& meta) {
   if (configured.has_arbiter || (meta.lost && !configured.initdb_from_replica)) return role::slave;
-  // --force and --readonly show that the operator wants the configured role, so they override an appointment.
+  // --force and --readonly show that the operator wants the configured role, so they override a persisted role.
   if (configured.force || configured.read_only) return configured.role;
   if (!meta.appointed || meta.appointed->name != configured.name) {
     return configured.keeps_role ? meta.last_role.value_or(configured.role) : configured.role;

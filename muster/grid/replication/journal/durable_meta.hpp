@@ -23,11 +23,11 @@ struct abandoned_history {
 
 /// A role that a replica has taken at run time, and that overrides the configured one. It applies until the replica is
 /// renamed.
-struct appointment {
+struct persisted_role {
   std::string name;
   replication::role role{};
 
-  friend bool operator==(const appointment&, const appointment&) = default;
+  friend bool operator==(const persisted_role&, const persisted_role&) = default;
 };
 
 /// The metadata that remains of a database that the replica has set aside as corrupt.
@@ -53,7 +53,7 @@ struct durable_meta {
   /// Set if this master began its term with --force. When the master restarts, the changes that it gave up may still be
   /// on other replicas. This record lets it start without --force.
   std::optional<abandoned_history> abandoned{};
-  std::optional<appointment> appointed{};
+  std::optional<persisted_role> appointed{};
   /// The id under which an arbiter's record lists this database. It is reset whenever that listing no longer proves
   /// that the data is up to date: after a restore, and under a master without the arbiter.
   uuid disk{};

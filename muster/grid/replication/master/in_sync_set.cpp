@@ -13,10 +13,10 @@ in_sync_set::in_sync_set(shared_state& shared, const log_shipper& shipper, const
       maximal_{won.record.slaves},
       renewed_at_{claimed_at} {
   std::erase(expected_, won.former_holder);
-  // In a new grid (`is_founding`) any replica may take over, so the master must not acknowledge changes yet. Add a
+  // In a new grid (`is_bootstrapping`) any replica may take over, so the master must not acknowledge changes yet. Add a
   // placeholder slave that is never active: it blocks acknowledgements until the first renewal of the record removes
   // it.
-  if (won.record.is_founding) maximal_.emplace_back();
+  if (won.record.is_bootstrapping) maximal_.emplace_back();
 }
 
 bool in_sync_set::lacks_slave() const {

@@ -25,7 +25,7 @@ void log_shipper::handle_appended(peer_id from, const appended& received, instan
   slave_session* slave = find(received.session, from);
   if (slave == nullptr) {
     // Only a master closes an unknown session. If a former master did so after a switchover, its `closed` message could
-    // overtake the message that appoints the successor.
+    // overtake the message that designates the successor.
     if (shared_.role() == role::master) close_unknown_session(from, received.session);
     return;
   }
@@ -315,7 +315,7 @@ bool log_shipper::has_answered_ping(std::string_view name) const {
   });
 }
 
-void log_shipper::appoint(std::string_view successor, const std::string& text) {
+void log_shipper::designate(std::string_view successor, const std::string& text) {
   std::erase_if(sessions_, [&](const auto& entry) {
     const slave_session& slave = entry.second;
     if (slave.stage != session_stage::active || slave.info.name != successor ||

@@ -49,7 +49,7 @@ class log_shipper {
   [[nodiscard]] bool has_answered_ping(std::string_view name) const;
   /// Ends the session of this slave, and tells it to become the master. Does nothing unless the slave is active and
   /// holds every change.
-  void appoint(std::string_view successor, const std::string& text);
+  void designate(std::string_view successor, const std::string& text);
   void close_all(refusal reason, const std::string& text);
   /// Closes all sessions, and removes the slaves from the `replica_set`.
   void end_term(refusal reason, const std::string& text);

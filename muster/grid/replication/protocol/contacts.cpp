@@ -5,10 +5,10 @@
 
 namespace muster::replication {
 
-contact_book::contact_book(std::vector<std::string> configured)
+contact_table::contact_table(std::vector<std::string> configured)
     : locators_{std::move(configured)}, awaits_locators_{!locators_.empty()} {}
 
-void contact_book::handle_locators(std::vector<std::string> addresses, std::uint64_t round) {
+void contact_table::handle_locators(std::vector<std::string> addresses, std::uint64_t round) {
   // Ignore an older search round. Rounds overlap, and a slow one must not bring back a host name's old addresses.
   if (!awaits_locators_ || round < locators_round_) return;
   locators_round_ = round;
@@ -18,7 +18,7 @@ void contact_book::handle_locators(std::vector<std::string> addresses, std::uint
   });
 }
 
-void contact_book::handle_contact(const contact& latest, std::uint64_t round) {
+void contact_table::handle_contact(const contact& latest, std::uint64_t round) {
   constexpr std::size_t obstacles_max = 1024;
   // Ignore results from an older search round. Such a round is cut short when the next one begins, so its "not reached"
   // means little and must not erase a newer rejection.
@@ -31,7 +31,7 @@ void contact_book::handle_contact(const contact& latest, std::uint64_t round) {
   if (obstacles_.size() > obstacles_max) obstacles_.erase(obstacles_.begin());
 }
 
-result<void> contact_book::check_locators() const {
+result<void> contact_table::check_locators() const {
   for (const auto& [known_as, address, outcome, cause] : obstacles_) {
     if (known_as != contact::kind::locator || outcome != reach::rejected) continue;
     return fail(errc::conflict,
@@ -42,7 +42,7 @@ result<void> contact_book::check_locators() const {
   return {};
 }
 
-result<void> contact_book::check_not_forwarded() const {
+result<void> contact_table::check_not_forwarded() const {
   const auto found = std::ranges::find(obstacles_, reach::forwarded, &contact::outcome);
   if (found == obstacles_.end()) return {};
   return fail(
@@ -53,8 +53,8 @@ result<void> contact_book::check_not_forwarded() const {
       found->peer);
 }
 
-result<void> contact_book::check_replicas(const std::vector<replica_info>& known,
-                                          const std::vector<self_description>& answers) const {
+result<void> contact_table::check_replicas(const std::vector<replica_info>& known,
+                                           const std::vector<self_description>& answers) const {
   for (const auto& [known_as, name, outcome, cause] : obstacles_) {
     const bool is_known =
         known_as == contact::kind::replica && std::ranges::count(known, name, &replica_info::name) != 0;

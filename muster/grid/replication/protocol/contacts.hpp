@@ -34,10 +34,10 @@ struct contact {
 
 /// Tracks the addresses of the configured locator, and the peers that were `rejected` or `forwarded` in the latest
 /// search for replicas.
-class contact_book {
+class contact_table {
  public:
   /// `configured` holds the configured endpoints of the grid's replicas (`options::locators`).
-  explicit contact_book(std::vector<std::string> configured);
+  explicit contact_table(std::vector<std::string> configured);
 
   /// Records the addresses to which the configured locator resolved in the search with this `round` number.
   void handle_locators(std::vector<std::string> addresses, std::uint64_t round);

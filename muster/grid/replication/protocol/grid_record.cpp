@@ -49,7 +49,7 @@ bool parse_record_line(std::string_view line, grid_record& out) {
     return parse_fields(rest, replica.name, replica.disk);
   }
   if (key == "paused") out.is_paused = true;
-  if (key == "founding") out.is_founding = true;
+  if (key == "founding") out.is_bootstrapping = true;
   return true;
 }
 
@@ -75,7 +75,7 @@ std::string to_text(const grid_record& record) {
   for (const auto& slave : record.slaves) out += fmt::format("slave {} {}\n", slave.name, slave.disk);
   if (record.acknowledged != serial{}) out += fmt::format("acknowledged {}\n", record.acknowledged);
   if (record.is_paused) out += "paused\n";
-  if (record.is_founding) out += "founding\n";
+  if (record.is_bootstrapping) out += "founding\n";
   return out + fmt::format("renewal {}\n", record.renewal);
 }
 

@@ -30,7 +30,7 @@ struct grid_record {
   std::uint64_t renewal{0};  ///< rises with each write, because Kubernetes ignores a write that changes nothing
   serial acknowledged{};     ///< each listed replica had all changes up to this serial; 0 in a record of release 0.2.0
   bool is_paused{false};
-  bool is_founding{false};  ///< no change has been acknowledged yet, so any replica may take over
+  bool is_bootstrapping{false};  ///< no change has been acknowledged yet, so any replica may take over
 
   [[nodiscard]] bool lists(const listed_replica& replica) const;
   /// Whether this record lists the replica as in sync, and the replica really has the acknowledged changes. A listed

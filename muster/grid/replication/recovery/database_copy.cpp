@@ -174,7 +174,7 @@ durable_meta database_copy::meta_after(const history& copied) const {
   const bool is_running = occasion_ == occasion::while_running;
   const role next_role = is_running && restores_lost_master(out, copied) ? role::master : role::slave;
   out.last_role = next_role;
-  if (is_running || shared_.options.has_arbiter) out.appointed = shared_.appointment_as(next_role);
+  if (is_running || shared_.options.has_arbiter) out.appointed = shared_.persisted_role_for(next_role);
   out.disk = {};  // clear the disk id, because the arbiter's record lists it for the old data
   return out;
 }

@@ -13,7 +13,7 @@ bool is_call_of_former_grid(const shared_state& own, const describe& received) {
   const auto& other = received.from.history;
   return own.history().has_database() && other.has_database() && other.database != own.history().database &&
          other.database != own.memory.abandoned_database &&
-         std::ranges::count(received.remembered, options.name) != 0 && is_newly_founded(own.history()) &&
+         std::ranges::count(received.remembered, options.name) != 0 && is_newly_bootstrapped(own.history()) &&
          !own.machine.has_user_data() && !has_been_replicated(own.journal.meta());
 }
 

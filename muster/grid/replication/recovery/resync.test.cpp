@@ -14,9 +14,9 @@ options options_of_server(std::string name, role first_role) {
   return out;
 }
 
-/// "a" was the master and has lost its disk. It has founded a new grid, and "b" has not reached it yet.
-struct wiped_founder : cluster {
-  explicit wiped_founder(std::uint64_t seed = 1) : cluster{seed} {
+/// "a" was the master and has lost its disk. It has bootstrapped a new grid, and "b" has not reached it yet.
+struct wiped_first_server : cluster {
+  explicit wiped_first_server(std::uint64_t seed = 1) : cluster{seed} {
     start(options_of_server("a", role::master));
     start(options_of_server("b", role::slave));
     EXPECT_TRUE(run_until([this] { return is("b", phase::active); }, 10s));
@@ -36,7 +36,7 @@ struct wiped_founder : cluster {
 
 TEST(homecoming, ends_with_a_slave_that_has_all_data_despite_lost_messages_and_kills) {
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
-    wiped_founder grid{seed};
+    wiped_first_server grid{seed};
     prng random{seed};
     grid.faults = {
         .lost_percent = random.below(30), .duplicated_percent = 5, .delay_max = 20ms, .commit_time_max = 20ms};
@@ -71,7 +71,7 @@ TEST(homecoming, brings_back_the_names_of_the_replicas_that_are_down) {
 }
 
 TEST(homecoming, leaves_a_master_with_its_own_database_if_the_copy_breaks_off) {
-  wiped_founder grid;
+  wiped_first_server grid;
   const auto own = grid.at("a").replica->history().database;
   grid.heal_all();
   ASSERT_TRUE(grid.run_until([&] { return grid.is("a", phase::copying); }, 60s));
@@ -82,7 +82,7 @@ TEST(homecoming, leaves_a_master_with_its_own_database_if_the_copy_breaks_off) {
 
 TEST(homecoming, does_not_happen_after_a_users_change_or_a_forced_start) {
   for (const bool is_forced : {false, true}) {
-    wiped_founder grid;
+    wiped_first_server grid;
     auto settings = options_of_server("a", role::master);
     settings.force = true;
     is_forced ? (void)grid.start(settings) : (void)grid.propose("a", "mine=1");

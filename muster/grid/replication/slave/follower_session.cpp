@@ -45,7 +45,7 @@ durable_meta follower::meta_as_slave() const {
   durable_meta out = shared_.journal.meta();
   out.last_role = role::slave;
   out.disk = upstream_.replica.disk.is_none() ? uuid{} : shared_.disk;
-  out.appointed = shared_.appointment_as(role::slave);
+  out.appointed = shared_.persisted_role_for(role::slave);
   out.lost.reset();
   return out;
 }

@@ -67,7 +67,7 @@ void bootstrapping::advance(instant now) {
   if (!counted && !is_forced_) return withdraw(counted);
   // Remember the replicas that answered, so that the new master reports them as missing until they follow it.
   for (const auto& other : search_.descriptions()) shared_.journal.remember_replica({other.name, other.endpoints}, now);
-  leave(to::starting{.as = to::starting::cause::appointment});
+  leave(to::starting{.as = to::starting::cause::designation});
 }
 
 result<void> bootstrapping::check_all_counted(instant now) const {

@@ -53,7 +53,7 @@ TEST(bootstrapping, never_happens_without_the_command_and_works_at_any_server) {
     waiting_servers grid;
     grid.run(10min);
     EXPECT_EQ(grid.count_in(phase::searching), 3);
-    EXPECT_TRUE(grid.at(name).replica->awaits_founding());
+    EXPECT_TRUE(grid.at(name).replica->awaits_bootstrap());
     EXPECT_THAT(grid.at(name).replica->trouble(), HasSubstr("muster bootstrap"));
     EXPECT_EQ(grid.try_bootstrap(name), "");
     EXPECT_TRUE(grid.is(name, phase::serving));
@@ -115,7 +115,7 @@ TEST(bootstrapping, is_refused_even_with_force_until_the_last_database_is_gone) 
   grid.rebuild("b");
   grid.rebuild("a");
   EXPECT_THAT(grid.try_bootstrap("a", /*force=*/true), HasSubstr("'c' has a database"));
-  EXPECT_FALSE(grid.at("a").replica->awaits_founding());
+  EXPECT_FALSE(grid.at("a").replica->awaits_bootstrap());
   grid.rebuild("c");
   grid.run(1s);
   EXPECT_EQ(grid.try_bootstrap("a"), "");
@@ -194,7 +194,7 @@ TEST(an_empty_grid, at_a_forgotten_servers_address_is_invited_only_if_it_has_tha
 TEST(an_empty_server, answers_one_candidate_for_a_bootstrap_at_a_time) {
   options settings;
   settings.can_bootstrap = true;
-  const contact_book contacts{{"z"}};
+  const contact_table contacts{{"z"}};
   emptiness_check check{settings, contacts};
   const auto server = [](const std::string& name, role as, phase in) {
     self_description out;

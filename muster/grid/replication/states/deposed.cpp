@@ -11,7 +11,7 @@ void deposed::handle_tick(instant now) {
     search_.round().cancel();
     auto others = search_.round().descriptions();
     // Resume as master only while no write is in progress. Otherwise the state change would wait for that write, and
-    // the search results could be outdated by then.
+    // the search results could be stale by then.
     if (cause_.has_successor && shared_.is_store_idle() &&
         is_role_vacant(shared_.describe_self(), shared_.journal.meta(), others, shared_.options)) {
       leave(to::starting{.as = to::starting::cause::vacancy, .others = std::move(others)});

@@ -37,7 +37,7 @@ void following::begin_promotion(election_reason reason, instant now) {
   follower_.stand_for_master();
   // After a switchover, do not ask the other replicas first. None of them can be ahead, and a replica that does not
   // answer would delay the callers.
-  leave(to::starting{.as = reason == election_reason::switchover ? cause::appointment : cause::promotion,
+  leave(to::starting{.as = reason == election_reason::switchover ? cause::designation : cause::promotion,
                      .force = reason == election_reason::forced});
 }
 
@@ -50,7 +50,7 @@ void following::handle_arbiter_answer(record_watch::news news, instant now) {
     shared_.operation.begin(operations::promotion{});
   }
   shared_.operation.set_deadline(instant_never);
-  leave(to::starting{.as = to::starting::cause::appointment, .claim = std::move(won)});
+  leave(to::starting{.as = to::starting::cause::designation, .claim = std::move(won)});
 }
 
 void following::handle_message(peer_id from, message& received, instant now) {

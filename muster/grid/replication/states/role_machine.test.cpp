@@ -9,7 +9,7 @@ namespace {
 
 /// A new master that has begun to store its first term.
 struct a_role_machine : ::testing::Test {
-  a_role_machine() { roles.become(to::starting{.as = to::starting::cause::appointment}, now); }
+  a_role_machine() { roles.become(to::starting{.as = to::starting::cause::designation}, now); }
 
   void end_write(const result<void>& outcome = {}) {
     shared.effects.persist.reset();

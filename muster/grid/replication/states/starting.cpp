@@ -15,7 +15,7 @@ namespace muster::replication {
 void starting::enter(instant now) {
   if (entry_.as == cause::slave) return start_as_slave();
   if (entry_.claim) return take_over(entry_.claim->claim);
-  if (entry_.as == cause::appointment || entry_.as == cause::vacancy) return decide_start_as_master(entry_.others, now);
+  if (entry_.as == cause::designation || entry_.as == cause::vacancy) return decide_start_as_master(entry_.others, now);
   stage_ = stage::asking;
   discovery_.begin(shared_, now, shared_.options.startup_check_timeout);
 }
@@ -65,7 +65,7 @@ void starting::start_as_slave() {
     new_meta_.abandoned.reset();  // only a master needs the record of the changes that it gave up with --force
     // A restored database keeps its empty `last_role`, which marks it as a copy, until it has followed a master.
     if (new_meta_.last_role) new_meta_.last_role = role::slave;
-    new_meta_.appointed = shared_.appointment_as(role::slave);
+    new_meta_.appointed = shared_.persisted_role_for(role::slave);
   }
   store_role();
 }
@@ -203,7 +203,7 @@ void starting::handle_objection(const start_verdict& verdict, instant now) {
 void starting::store_role_of_master() {
   new_meta_.last_role = role::master;
   new_meta_.disk = shared_.disk;
-  new_meta_.appointed = shared_.appointment_as(role::master);
+  new_meta_.appointed = shared_.persisted_role_for(role::master);
   store_role();
 }
 

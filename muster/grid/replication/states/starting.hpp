@@ -34,7 +34,7 @@ class starting final : public role_state {
   enum class stage : std::uint8_t { not_asking, asking, awaiting_candidate, asking_again, storing };
 
   [[nodiscard]] bool is_promotion() const noexcept {
-    return entry_.as == cause::promotion || entry_.as == cause::appointment;
+    return entry_.as == cause::promotion || entry_.as == cause::designation;
   }
   void start_as_slave();
   void take_over(const claim& won);

@@ -18,7 +18,7 @@ struct starting {
     slave,
     master,       ///< starts as master, after asking the other replicas whether it may
     promotion,    ///< like `master`, but falls back to the slave role if it may not be the master
-    appointment,  ///< becomes master without asking, after a switchover, a bootstrap or an election
+    designation,  ///< becomes master without asking, after a switchover, a bootstrap or an election
     vacancy,      ///< a master that had stepped down resumes, because the grid has no other master
   };
   cause as{cause::slave};

@@ -13,7 +13,7 @@
 namespace muster::os {
 namespace {
 
-constexpr const char* outdated_mark = "outdated";
+constexpr const char* stale_mark = "outdated";
 constexpr const char* backup_mark = "last-backup";
 constexpr std::uint64_t backup_generation = 1;
 
@@ -68,12 +68,10 @@ result<std::uint64_t> write_backup(const std::filesystem::path& folder, const ba
   return size;
 }
 
-void mark_outdated(const std::filesystem::path& database, bool is_outdated) {
-  set_mark(database / outdated_mark, is_outdated);
-}
+void mark_stale(const std::filesystem::path& database, bool is_stale) { set_mark(database / stale_mark, is_stale); }
 
-bool is_marked_outdated(const std::filesystem::path& database) {
-  return ::access((database / outdated_mark).c_str(), F_OK) == 0;
+bool is_marked_stale(const std::filesystem::path& database) {
+  return ::access((database / stale_mark).c_str(), F_OK) == 0;
 }
 
 void mark_backed_up(const std::filesystem::path& database) {

@@ -24,8 +24,8 @@ struct backup_heading {
 // Two empty marker files lie beside the database. One tells `muster db backup` that the replica is stale, and the other
 // tells the replica when it was last backed up. They are only informational, so a failure to write one is ignored.
 
-void mark_outdated(const std::filesystem::path& database, bool is_outdated);
-[[nodiscard]] bool is_marked_outdated(const std::filesystem::path& database);
+void mark_stale(const std::filesystem::path& database, bool is_stale);
+[[nodiscard]] bool is_marked_stale(const std::filesystem::path& database);
 void mark_backed_up(const std::filesystem::path& database);
 /// The time of the last backup, in seconds since 1970; 0 if there has been none.
 [[nodiscard]] std::int64_t time_of_last_backup(const std::filesystem::path& database);

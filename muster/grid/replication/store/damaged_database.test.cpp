@@ -61,7 +61,7 @@ class sample_database {
     file.at(bit / 8) ^= static_cast<std::uint8_t>(1U << (bit % 8));
     write(file);
   }
-  /// Also in the outdated pages.
+  /// Also in the stale pages.
   void spoil(std::string_view kind, std::uint64_t number) const {
     auto file = whole;
     const auto text = text_of(kind, number, /*size=*/0);

@@ -167,7 +167,7 @@ result<void> database_reader::read_rows(const row_visitor& visit) {
     if (auto read = read_numbered(name, std::bind_front(replication::row_checksum, number), add); !read) return read;
   }
   if (digest_ && sum != *digest_) return damage("a row is missing or outdated");
-  // In a database without checksums, fail if a page that was read is marked as free, because its rows may be outdated.
+  // In a database without checksums, fail if a page that was read is marked as free, because its rows may be stale.
   return !digest_ && pages_.has_met_free_page() ? damage(pages_.check_free_list().error().message) : result<void>{};
 }
 

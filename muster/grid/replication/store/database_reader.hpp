@@ -34,7 +34,7 @@ class database_reader {
   /// The format's version; 0 if the file does not state one.
   [[nodiscard]] std::uint64_t format() const noexcept { return format_; }
   /// The intact records of the table `meta`. Empty if the reader came across a page that is marked as free, because the
-  /// whole table may then be outdated.
+  /// whole table may then be stale.
   [[nodiscard]] const std::map<std::string, bytes, std::less<>>& meta() const noexcept { return meta_; }
   [[nodiscard]] std::optional<byte_view> find_meta(std::string_view name) const;
   [[nodiscard]] std::uint64_t generation() const noexcept { return generation_; }

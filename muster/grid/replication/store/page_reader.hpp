@@ -65,7 +65,7 @@ class page_reader {
   [[nodiscard]] result<void> read(const tree& table, unsigned flags, const record_visitor& visit);
 
   /// Fails if the list of free pages is corrupt, or contains a page that `read` has visited. In the latter case either
-  /// the list is wrong, or a corrupt pointer has led to an outdated page.
+  /// the list is wrong, or a corrupt pointer has led to a stale page.
   [[nodiscard]] result<void> check_free_list() const;
   /// Fails if any read has had an I/O error.
   [[nodiscard]] const result<void>& check_reads() const noexcept { return reads_; }

@@ -20,10 +20,10 @@ constexpr duration topic_sweep_interval = std::chrono::minutes{1};
 constexpr duration session_retry_delay = std::chrono::seconds{30};
 /// How long lookups wait for a replica before the agent answers from its saved data. This must be less than the three
 /// seconds that a DNS query may wait.
-constexpr duration stored_knowledge_delay = std::chrono::seconds{2};
+constexpr duration stored_snapshot_delay = std::chrono::seconds{2};
 constexpr duration reload_time_max = std::chrono::seconds{30};
 
-/// Trims a report to the host's least healthy checks, for an old replica (before `version_with_witnesses`) that would
+/// Trims a report to the host's least healthy checks, for an old replica (before `version_with_confirmers`) that would
 /// reject a host with too many checks.
 machine_report for_old_replica(machine_report report) {
   if (!report.host || report.host->checks.size() <= catalog::checks_max) return report;
@@ -57,7 +57,7 @@ agent::agent(const options& settings, const stored_services& found, std::int64_t
       start_ends_at_{now + start_time_max},
       next_sweep_{now + topic_sweep_interval} {}
 
-bool agent::restore(stored_knowledge stored, std::int64_t wall_clock_ms, instant now) {
+bool agent::restore(stored_snapshot stored, std::int64_t wall_clock_ms, instant now) {
   const auto age_of = [&](std::int64_t time_ms) {
     return std::chrono::milliseconds{wall_clock_ms - std::clamp<std::int64_t>(time_ms, 0, wall_clock_ms)};
   };
@@ -68,15 +68,15 @@ bool agent::restore(stored_knowledge stored, std::int64_t wall_clock_ms, instant
     if (is_reload) start_ends_at_ = instant_never;
     return is_reload;
   }
-  if (!is_reload) withheld_until_ = now + stored_knowledge_delay;
+  if (!is_reload) withheld_until_ = now + stored_snapshot_delay;
   last_contact_ = now - age_of(stored.last_contact_ms);
-  is_cut_off_ = stored.was_cut_off;
+  is_partitioned_ = stored.was_partitioned;
   // Assume that this machine is partitioned until another one connects, but only if the saved state shows a partition
   // or at least two other live machines. A single missing machine may simply have failed.
   const auto was_alive = [this](const machine_stamp& machine) {
-    return machine.name != reported_.host->name && machine.hearing == hearing::heard;
+    return machine.name != reported_.host->name && machine.contact_state == contact_state::heard;
   };
-  if (is_cut_off_ || std::ranges::count_if(stored.content.stamps, was_alive) >= 2) {
+  if (is_partitioned_ || std::ranges::count_if(stored.content.stamps, was_alive) >= 2) {
     replicas_.doubt_lone_replica(now + remove_after_);
   }
   facts_ = std::make_shared<const grid_facts>(*std::move(stored.facts));
@@ -90,7 +90,7 @@ void agent::handle_session(const session_event& happened, instant now) {
   using enum session_event::kind;
   const auto link = happened.link;
   if (happened.what == opened) {
-    replicas_.handle_opened(link, happened.peer, happened.version >= node_protocol::version_with_witnesses, now);
+    replicas_.handle_opened(link, happened.peer, happened.version >= node_protocol::version_with_confirmers, now);
     send_report({link}, report_of(/*before=*/{}, reported_));
     if (is_stopping_) send({link}, farewell{});
     return;
@@ -100,7 +100,7 @@ void agent::handle_session(const session_event& happened, instant now) {
   if (happened.what == closed) return replicas_.handle_closed(link, now);
   if (happened.what == silent) return replicas_.handle_silent(link, now);
   if (happened.what == responsive) return replicas_.handle_responsive(link, now);
-  if (happened.what != data) return replicas_.handle_outdated(link, happened.what == outdated);
+  if (happened.what != data) return replicas_.handle_stale(link, happened.what == stale);
   if (!replicas_.is_heard(link)) return;
   auto message = decode_to_agent(happened.content);
   if (message) return receive(link, *std::move(message), now);
@@ -125,16 +125,16 @@ void agent::receive(link_id link, to_agent message, instant now) {
                    ready_.events.push_back(event{severity::error, "agent_refused"}.with(
                        "message", "a replica has rejected this agent, which will keep retrying: " + refused.reason));
                  },
-                 [&](census& counted) { replicas_.handle_census(link, counted, now); },
+                 [&](replica_summary& counted) { replicas_.handle_replica_summary(link, counted, now); },
                  [&](grid_facts& facts) {
                    if (is_from_source) facts_ = std::make_shared<const grid_facts>(std::move(facts));
                  },
                  [&](sync_mark& mark) { marks_returned_ = std::max(marks_returned_, mark.number); },
-                 [&](http_answer& given) { tunnel_.handle_answer(link, std::move(given), now); },
-                 [&](attendance& present) { replicas_.handle_attendance(link, present); },
-                 [&](standing& told) { replicas_.handle_standing(link, told); },
-                 [&](roll& given) { inquiries_.handle(link, given); },
-                 [&](testimony& given) { inquiries_.handle(link, std::move(given), now); },
+                 [&](http_answer& given) { forwarder_.handle_answer(link, std::move(given), now); },
+                 [&](live_agents_digest& present) { replicas_.handle_live_digest(link, present); },
+                 [&](staleness_notice& told) { replicas_.handle_staleness(link, told); },
+                 [&](live_agents& given) { confirmation_.handle(link, given); },
+                 [&](machine_status& given) { confirmation_.handle(link, std::move(given), now); },
                  [&](auto& update) {
                    if (is_from_source) mirror_.handle(std::move(update));
                  },
@@ -155,26 +155,26 @@ void agent::follow_source(instant now) {
   if (!subscribed_) return;
   if (has_changed) return send({*subscribed_}, mirror_.subscribe_again());
   // Do not subscribe to more services at a partitioned replica: it would report their instances as critical.
-  if (replicas_.is_source_cut_off()) return;
+  if (replicas_.is_source_partitioned()) return;
   auto changes = mirror_.poll_topic_changes();
   if (!changes.added.empty() || !changes.dropped.empty()) send({*subscribed_}, std::move(changes));
 }
 
 void agent::note_contact(instant now) {
-  if (replicas_.is_source_heard()) is_cut_off_ = replicas_.is_source_cut_off();
-  const bool is_source_usable = replicas_.is_source_heard() && !is_cut_off_ && !replicas_.is_source_outdated();
+  if (replicas_.is_source_heard()) is_partitioned_ = replicas_.is_source_partitioned();
+  const bool is_source_usable = replicas_.is_source_heard() && !is_partitioned_ && !replicas_.is_source_stale();
   // Once the agent's data is stale, it counts as stale until the replica from which the agent reads is usable and has
   // sent all of that data.
   const bool has_source = is_source_usable && (has_source_ || mirror_.is_current());
   if (has_source || has_source_) last_contact_ = replicas_.last_contact();
   if (std::exchange(has_source_, has_source) && !has_source) {
     std::string_view cause =
-        is_cut_off_ ? "is cut off from all other machines" : "reaches no replica that is up to date";
+        is_partitioned_ ? "is cut off from all other machines" : "reaches no replica that is up to date";
     if (!replicas_.is_source_heard()) cause = "reaches no replica";
     ready_.events.push_back(event{severity::warning, "services_stale"}.with(
         "message", fmt::format("the agent {}, so its answers may be stale until it reconnects", cause)));
   }
-  mirror_.own().handle_source(replicas_.is_source_heard(), replicas_.is_source_outdated());
+  mirror_.own().handle_source(replicas_.is_source_heard(), replicas_.is_source_stale());
   if (has_source || now >= start_ends_at_) start_ends_at_ = instant_never;
   if (now >= withheld_until_) withheld_until_ = instant_never;
 }
@@ -225,10 +225,10 @@ agent::ready agent::poll_ready(std::int64_t wall_clock_ms, instant now) {
   follow_source(now);
   note_contact(now);
   report();
-  auto calls = tunnel_.poll_ready(now);
+  auto calls = forwarder_.poll_ready(now);
   ready_.http_answers = std::move(calls.answers);
   for (auto& message : calls.messages) ready_.messages.push_back(std::move(message));
-  for (auto& message : inquiries_.advance(now)) ready_.messages.push_back(std::move(message));
+  for (auto& message : confirmation_.advance(now)) ready_.messages.push_back(std::move(message));
   answer(local.answers, now);
   publish();
   for (; !closes_at_.empty() && closes_at_.begin()->first <= now; closes_at_.erase(closes_at_.begin())) {
@@ -284,38 +284,39 @@ void agent::publish() {
   const bool is_starting = start_ends_at_ != instant_never;
   const bool follows_everything = follows_small_grids_ && replicas_.is_grid_small();
   const bool knows_master = facts_ && facts_->knows_master && replicas_.is_source_heard();
-  if (published_ && published_->picture.services.index == mirror_.view().index &&
-      published_->picture.local.instances.is_same_as(reported_.instances) &&
-      published_->picture.local.host == reported_.host && published_->topics.is_same_as(mirror_.known_topics()) &&
+  if (published_ && published_->snapshot.services.index == mirror_.view().index &&
+      published_->snapshot.local.instances.is_same_as(reported_.instances) &&
+      published_->snapshot.local.host == reported_.host && published_->topics.is_same_as(mirror_.known_topics()) &&
       published_->facts == facts_ && published_->has_source == has_source_ && published_->is_starting == is_starting &&
       published_->follows_everything == follows_everything && published_->is_withheld == is_withheld &&
-      published_->is_cut_off == is_cut_off_ && published_->source_name == replicas_.source_name() &&
-      published_->picture.knows_master == knows_master && published_->is_outdated == replicas_.is_source_outdated() &&
+      published_->is_partitioned == is_partitioned_ && published_->source_name == replicas_.source_name() &&
+      published_->snapshot.knows_master == knows_master && published_->is_stale == replicas_.is_source_stale() &&
       published_->is_own_replica_silent == replicas_.is_own_silent()) {
     return;
   }
-  knowledge next{.picture = {mirror_.view(), reported_, knows_master},
-                 .topics = mirror_.known_topics(),
-                 .facts = facts_,
-                 .has_source = has_source_,
-                 .is_starting = is_starting,
-                 .follows_everything = follows_everything,
-                 .last_contact = last_contact_,
-                 .stamps = mirror_.stamps(),
-                 .source_name = std::string{replicas_.source_name()},
-                 .is_cut_off = is_cut_off_,
-                 .is_withheld = is_withheld,
-                 .is_outdated = replicas_.is_source_outdated(),
-                 .is_own_replica_silent = replicas_.is_own_silent()};
-  if (facts_) next.picture.peers = facts_->peers;
-  if (facts_ && replicas_.is_source_heard()) next.picture.leader = facts_->leader;
-  MUSTER_INVARIANT(!published_ || next.picture.services.index >= published_->picture.services.index, "no index falls");
-  ready_.knowledge = published_ = std::make_shared<const knowledge>(std::move(next));
+  agent_snapshot next{.snapshot = {mirror_.view(), reported_, knows_master},
+                      .topics = mirror_.known_topics(),
+                      .facts = facts_,
+                      .has_source = has_source_,
+                      .is_starting = is_starting,
+                      .follows_everything = follows_everything,
+                      .last_contact = last_contact_,
+                      .stamps = mirror_.stamps(),
+                      .source_name = std::string{replicas_.source_name()},
+                      .is_partitioned = is_partitioned_,
+                      .is_withheld = is_withheld,
+                      .is_stale = replicas_.is_source_stale(),
+                      .is_own_replica_silent = replicas_.is_own_silent()};
+  if (facts_) next.snapshot.peers = facts_->peers;
+  if (facts_ && replicas_.is_source_heard()) next.snapshot.leader = facts_->leader;
+  MUSTER_INVARIANT(!published_ || next.snapshot.services.index >= published_->snapshot.services.index,
+                   "no index falls");
+  ready_.agent_snapshot = published_ = std::make_shared<const agent_snapshot>(std::move(next));
 }
 
 instant agent::next_deadline() const noexcept {
-  return std::min({local_.next_deadline(), replicas_.next_deadline(), inquiries_.next_deadline(),
-                   tunnel_.next_deadline(), start_ends_at_, withheld_until_, next_sweep_,
+  return std::min({local_.next_deadline(), replicas_.next_deadline(), confirmation_.next_deadline(),
+                   forwarder_.next_deadline(), start_ends_at_, withheld_until_, next_sweep_,
                    closes_at_.empty() ? instant_never : closes_at_.begin()->first,
                    unconfirmed_.empty() ? instant_never : unconfirmed_.begin()->second.deadline});
 }

@@ -7,12 +7,12 @@
 #include <string>
 #include <utility>
 #include <vector>
-#include "muster/grid/services/agents/inquiries.hpp"
-#include "muster/grid/services/agents/knowledge.hpp"
+#include "muster/grid/services/agents/agent_snapshot.hpp"
+#include "muster/grid/services/agents/failure_confirmation.hpp"
+#include "muster/grid/services/agents/http_forwarder.hpp"
 #include "muster/grid/services/agents/local_services.hpp"
 #include "muster/grid/services/agents/mirror.hpp"
 #include "muster/grid/services/agents/source_choice.hpp"
-#include "muster/grid/services/agents/tunnel.hpp"
 
 namespace muster::agents {
 
@@ -32,8 +32,8 @@ class agent {
   /// The actions that the agent's caller must perform, in the order of these members.
   struct ready {
     std::vector<outgoing> messages;
-    std::shared_ptr<const agents::knowledge> knowledge;  ///< null if it has not changed
-    std::vector<stored_change> to_store;                 ///< write these atomically, then call `handle_stored`
+    std::shared_ptr<const agents::agent_snapshot> agent_snapshot;  ///< null if it has not changed
+    std::vector<stored_change> to_store;  ///< write these atomically, then call `handle_stored`
     std::vector<services::probe> probes;
     std::vector<std::pair<ticket, result<void>>> answers;
     std::vector<std::pair<std::uint64_t, result<http_answer>>> http_answers;  ///< by `http_call::id`
@@ -47,8 +47,8 @@ class agent {
 
   /// Restores the saved service data, from which the agent answers until a replica has sent newer data. Call it before
   /// any other function. Returns true if the data was saved moments ago, for a reload of the agent.
-  bool restore(stored_knowledge stored, std::int64_t wall_clock_ms, instant now);
-  /// Returns the remaining time of each TTL check, to be saved in `stored_knowledge::ttls`.
+  bool restore(stored_snapshot stored, std::int64_t wall_clock_ms, instant now);
+  /// Returns the remaining time of each TTL check, to be saved in `stored_snapshot::ttls`.
   [[nodiscard]] services::ttl_remainders ttls(instant now) const { return local_.ttls(now); }
   void handle_session(const session_event& happened, instant now);
   /// Applies a caller's edit of the services registered at this agent. Fails if the edit is invalid, cannot be stored,
@@ -66,9 +66,9 @@ class agent {
   /// Subscribes to a topic, usually a service name, that a caller is reading. The subscription expires unless the call
   /// is repeated within `mirror::topic_life`.
   void handle_want(const std::string& topic, instant now) { mirror_.handle_want(topic, now); }
-  /// Forwards an HTTP request to a replica; see `tunnel`.
-  void handle_call(http_call call) { tunnel_.handle_call(std::move(call)); }
-  void handle_cancel(std::uint64_t id) { tunnel_.handle_cancel(id); }
+  /// Forwards an HTTP request to a replica; see `http_forwarder`.
+  void handle_call(http_call call) { forwarder_.handle_call(std::move(call)); }
+  void handle_cancel(std::uint64_t id) { forwarder_.handle_cancel(id); }
   /// Forwards a request to start an on-demand service to the source replica, if that replica is reachable.
   void handle_wake(const services::wake_request& wanted);
   /// Notifies the replicas that the agent is shutting down.
@@ -99,8 +99,8 @@ class agent {
   local_services local_;
   source_choice replicas_;
   mirror mirror_;
-  inquiries inquiries_{mirror_, replicas_};
-  tunnel tunnel_{replicas_};
+  failure_confirmation confirmation_{mirror_, replicas_};
+  http_forwarder forwarder_{replicas_};
   std::optional<link_id> subscribed_;
   std::shared_ptr<const grid_facts> facts_;
   catalog::hosted reported_;  ///< the state last reported to the connected replicas
@@ -113,13 +113,13 @@ class agent {
   /// True if the replica from which the agent reads is responding, is neither partitioned nor stale, and has refreshed
   /// all of the agent's data.
   bool has_source_{false};
-  bool is_cut_off_{false};  ///< the replica that the agent last read from was partitioned
+  bool is_partitioned_{false};  ///< the replica that the agent last read from was partitioned
   instant last_contact_;
   instant start_ends_at_;
   /// Until this time, lookups wait for a replica instead of using the data that was loaded from disk.
   instant withheld_until_{instant_never};
   instant next_sweep_;
-  std::shared_ptr<const knowledge> published_;
+  std::shared_ptr<const agent_snapshot> published_;
   ready ready_;
 };
 

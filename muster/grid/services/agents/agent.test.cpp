@@ -36,7 +36,7 @@ class an_agent : public ::testing::Test {
 
   void turn() {
     last = core.poll_ready(/*wall_clock_ms=*/1, now);
-    if (last.knowledge) known = last.knowledge;
+    if (last.agent_snapshot) known = last.agent_snapshot;
     for (auto& [caller, outcome] : last.answers) answers.emplace(caller.value(), outcome);
   }
   void pass(seconds time, const std::vector<link_id>& pinging) {
@@ -77,18 +77,18 @@ class an_agent : public ::testing::Test {
   void meet(link_id link, std::uint64_t agents_heard = 1) {
     heard_at[link] = now;
     core.handle_session({event_kind::opened, link, "replica"}, now);
-    receive(census{agents_heard, /*knows_services=*/true}, link);
+    receive(replica_summary{agents_heard, /*knows_services=*/true}, link);
   }
   void connect(link_id link = first_link) {
     meet(link);
-    receive(outline_update{/*is_whole=*/true}, link);
+    receive(summary_update{/*is_whole=*/true}, link);
   }
   void follow(const std::string& topic) {
     core.handle_want(topic, now);
     receive(topic_update{topic, /*is_whole=*/true, {}, {{.key = "other", .record = record_of(topic)}}});
   }
   [[nodiscard]] const catalog::registration* own(const std::string& id) const {
-    const auto* found = known->picture.local.instances.get(id);
+    const auto* found = known->snapshot.local.instances.get(id);
     return found != nullptr ? found->content.get() : nullptr;
   }
   /// In the last turn.
@@ -104,7 +104,7 @@ class an_agent : public ::testing::Test {
   instant now{seconds{1}};
   agent core{{host_named("a")}, {}, /*wall_clock_ms=*/1, now};
   agent::ready last;
-  std::shared_ptr<const knowledge> known;
+  std::shared_ptr<const agent_snapshot> known;
   std::map<std::uint64_t, result<void>> answers;
   std::uint64_t tickets{0};
   std::map<link_id, instant> heard_at;  ///< of the replicas that are not silent
@@ -150,7 +150,7 @@ TEST_F(an_agent, removes_only_what_files_no_longer_define) {
   ASSERT_TRUE(define({with_ttl("web"), with_ttl("db"), of_node}));
   edit(catalog::report_check{"check-web", health::warning});
   ASSERT_TRUE(define({with_ttl("web")}));
-  EXPECT_TRUE(own("mine") && !own("db") && known->picture.local.host->checks.empty());
+  EXPECT_TRUE(own("mine") && !own("db") && known->snapshot.local.host->checks.empty());
   EXPECT_EQ(own("web")->status(), health::warning);
 }
 
@@ -174,11 +174,11 @@ TEST_F(an_agent, does_not_lose_a_definition_when_the_disk_refuses_an_earlier_edi
 TEST_F(an_agent, hides_and_refuses_instances_while_a_deployment_claims_their_name) {
   edit(with_ttl("web"));
   connect();
-  receive(outline_update{/*is_whole=*/true, {{"Web", {}, /*is_claimed=*/true}}});
-  EXPECT_EQ(known->picture.services.find("web"), nullptr);
+  receive(summary_update{/*is_whole=*/true, {{"Web", {}, /*is_claimed=*/true}}});
+  EXPECT_EQ(known->snapshot.services.find("web"), nullptr);
   EXPECT_EQ(answers.at(edit(with_ttl("web", 81))).error().code, errc::conflict);
-  receive(outline_update{.removed = {"web"}});
-  EXPECT_NE(known->picture.services.find("web"), nullptr);
+  receive(summary_update{.removed = {"web"}});
+  EXPECT_NE(known->snapshot.services.find("web"), nullptr);
 }
 
 TEST_F(an_agent, drops_an_unwanted_topic_only_while_it_has_a_source) {
@@ -188,11 +188,11 @@ TEST_F(an_agent, drops_an_unwanted_topic_only_while_it_has_a_source) {
   EXPECT_EQ(known->of_topic("web"), coverage::known);
   EXPECT_EQ(known->of_topic("db"), coverage::unknown);
   pass(seconds{5}, {first_link});
-  receive(outline_update{/*is_whole=*/true});
+  receive(summary_update{/*is_whole=*/true});
   receive(topic_update{"web", /*is_whole=*/true, {}, {{.key = "other", .record = record_of("web")}}});
   pass(seconds{65}, {first_link});
   EXPECT_EQ(known->of_topic("web"), coverage::awaited);
-  EXPECT_EQ(known->picture.services.find("web"), nullptr);
+  EXPECT_EQ(known->snapshot.services.find("web"), nullptr);
 }
 
 TEST_F(an_agent, keeps_the_hosts_until_both_topics_that_have_them_are_dropped) {
@@ -202,9 +202,9 @@ TEST_F(an_agent, keeps_the_hosts_until_both_topics_that_have_them_are_dropped) {
     receive(topic_update{.topic = std::string{topic}, .is_whole = true, .changed_hosts = {host_named("b")}});
     pass(std::chrono::minutes{20}, {first_link});
   }
-  EXPECT_NE(known->picture.services.find_host("b"), nullptr);
+  EXPECT_NE(known->snapshot.services.find_host("b"), nullptr);
   pass(std::chrono::minutes{20}, {first_link});
-  EXPECT_EQ(known->picture.services.find_host("b"), nullptr);
+  EXPECT_EQ(known->snapshot.services.find_host("b"), nullptr);
 }
 
 TEST_F(an_agent, follows_everything_beyond_the_limit_of_topics) {
@@ -220,24 +220,24 @@ TEST_F(an_agent, does_not_believe_a_replica_that_has_just_returned) {
   follow("web");
   pass(seconds{20}, {});
   receive(topic_update{.topic = "web", .removed = {{"web", "other"}}});
-  EXPECT_NE(known->picture.services.find("web"), nullptr);
+  EXPECT_NE(known->snapshot.services.find("web"), nullptr);
   EXPECT_FALSE(known->has_source);
   pass(seconds{1}, {first_link});
-  receive(census{/*agents_heard=*/2, /*knows_services=*/true});
+  receive(replica_summary{/*agents_heard=*/2, /*knows_services=*/true});
   pass(seconds{1}, {first_link});
   EXPECT_FALSE(sent<subscribe>());
   pass(seconds{1}, {first_link});
   EXPECT_TRUE(sent<subscribe>());
 }
 
-TEST_F(an_agent, does_not_call_old_knowledge_fresh_before_a_new_source_has_replaced_it) {
+TEST_F(an_agent, does_not_call_an_old_snapshot_fresh_before_a_new_source_has_replaced_it) {
   connect();
   follow("web");
   core.handle_session({event_kind::closed, first_link}, now);
   pass(seconds{10}, {});
   meet(second_link);
   pass(seconds{5}, {second_link});
-  receive(outline_update{/*is_whole=*/true}, second_link);
+  receive(summary_update{/*is_whole=*/true}, second_link);
   EXPECT_FALSE(known->has_source);
   receive(topic_update{"web", /*is_whole=*/true}, second_link);
   EXPECT_TRUE(known->has_source);
@@ -246,19 +246,19 @@ TEST_F(an_agent, does_not_call_old_knowledge_fresh_before_a_new_source_has_repla
 TEST_F(an_agent, does_not_call_a_machine_silent_while_a_replica_that_may_hear_it_starts) {
   const auto open = [this](link_id link, bool knows_services) {
     heard_at[link] = now;
-    core.handle_session({event_kind::opened, link, "replica", {}, node_protocol::version_with_witnesses}, now);
-    receive(census{1, knows_services}, link);
+    core.handle_session({event_kind::opened, link, "replica", {}, node_protocol::version_with_confirmers}, now);
+    receive(replica_summary{1, knows_services}, link);
   };
   open(first_link, /*knows_services=*/true);
   follow("web");
-  receive(stamped_update{{"web"}, {{"b", hearing::heard}}});
+  receive(stamped_update{{"web"}, {{"b", contact_state::heard}}});
   pass(seconds{10}, {first_link});
   open(second_link, /*knows_services=*/false);
-  receive(stamped_update{{"web"}, {{"b", hearing::silent}}});
-  receive(testimony{{"b", hearing::silent}, {.is_whole = true}});
+  receive(stamped_update{{"web"}, {{"b", contact_state::silent}}});
+  receive(machine_status{{"b", contact_state::silent}, {.is_whole = true}});
   const auto settles_within = [this](int wait_s) {
-    for (; wait_s > 0 && !sent<change_inquiries>(); --wait_s) pass(seconds{1}, {first_link, second_link});
-    return sent<change_inquiries>().has_value();
+    for (; wait_s > 0 && !sent<change_machine_watches>(); --wait_s) pass(seconds{1}, {first_link, second_link});
+    return sent<change_machine_watches>().has_value();
   };
   EXPECT_FALSE(settles_within(5));
   EXPECT_TRUE(settles_within(1));
@@ -344,7 +344,7 @@ class an_agent_with_a_copy : public an_agent {
     turn();
   }
   [[nodiscard]] const services::instance& copy() const {
-    return *known->picture.services.find(services::place{"web", "copy"});
+    return *known->snapshot.services.find(services::place{"web", "copy"});
   }
 };
 
@@ -362,14 +362,14 @@ TEST_F(an_agent_with_a_copy, does_not_call_it_passing_when_it_has_ended_without_
 
 TEST_F(an_agent_with_a_copy, keeps_it_passing_across_a_reload_but_not_across_a_reboot) {
   for (const bool is_reload : {true, false}) {
-    auto stored = decode_stored_knowledge(encode(known->to_store(/*wall_clock_ms=*/1, now))).value();
+    auto stored = decode_stored_snapshot(encode(known->to_store(/*wall_clock_ms=*/1, now))).value();
     stored.is_handed_over = is_reload;
     stored.facts.emplace();
     agent next{{host_named("a")}, {}, /*wall_clock_ms=*/2, now};
     EXPECT_EQ(next.restore(std::move(stored), /*wall_clock_ms=*/2, now), is_reload);
-    const auto first = next.poll_ready(/*wall_clock_ms=*/2, now).knowledge;
+    const auto first = next.poll_ready(/*wall_clock_ms=*/2, now).agent_snapshot;
     EXPECT_EQ(first->of_topic("web"), is_reload ? coverage::known : coverage::awaited);
-    EXPECT_EQ(first->picture.services.find("web")->count(health::passing), is_reload ? 1 : 0);
+    EXPECT_EQ(first->snapshot.services.find("web")->count(health::passing), is_reload ? 1 : 0);
   }
 }
 
@@ -441,7 +441,7 @@ TEST_F(a_hub, does_not_drop_the_last_topic_of_an_agent_that_also_follows_everyth
   EXPECT_EQ(count_sent<topic_update>(), topics_max + 1);
 }
 
-TEST_F(a_hub, takes_itself_for_cut_off_only_if_several_machines_fall_silent_at_once) {
+TEST_F(a_hub, takes_itself_for_partitioned_only_if_several_machines_fall_silent_at_once) {
   const auto tell = [this](std::uint64_t number, event_kind what) {
     const auto name = "m" + std::to_string(number);
     const from_agent report = machine_report{/*is_whole=*/true, host_named(name)};
@@ -451,13 +451,13 @@ TEST_F(a_hub, takes_itself_for_cut_off_only_if_several_machines_fall_silent_at_o
   tell(1, event_kind::silent);
   pass(seconds{3});
   tell(2, event_kind::silent);
-  EXPECT_FALSE(core.reports().is_cut_off());
+  EXPECT_FALSE(core.reports().is_partitioned());
   tell(3, event_kind::silent);
   pass(seconds{60});
-  EXPECT_TRUE(core.reports().is_cut_off());
+  EXPECT_TRUE(core.reports().is_partitioned());
   EXPECT_EQ(core.reports().current().size(), 3U);
   core.forget("m2");
-  EXPECT_FALSE(core.reports().is_cut_off());
+  EXPECT_FALSE(core.reports().is_partitioned());
 }
 
 TEST_F(a_hub, rejects_agents_unless_it_is_set_to_accept_them) {
@@ -480,9 +480,9 @@ TEST_F(a_hub, rejects_a_session_that_does_not_begin_with_a_whole_report) {
 TEST_F(a_hub, ends_the_calls_and_the_presence_of_an_agent_that_sends_a_malformed_message) {
   connect();
   receive(http_call{.id = 7});
-  EXPECT_EQ(std::get<http_call>(last.tunnel.at(0).content).id, 7U);
+  EXPECT_EQ(std::get<http_call>(last.http_forwarder.at(0).content).id, 7U);
   happen(event_kind::data, {0xff});
-  EXPECT_EQ(std::get<http_cancel>(last.tunnel.at(0).content).id, 0U);
+  EXPECT_EQ(std::get<http_cancel>(last.http_forwarder.at(0).content).id, 0U);
   pass(directory::grace);
   EXPECT_EQ(status_of("web"), health::critical);
 }

@@ -77,8 +77,8 @@ topic_update machine_difference(const std::string& machine, const services::view
   return out;
 }
 
-outline_update outline_difference(const services::view& before, const services::view& after) {
-  outline_update out;
+summary_update summary_difference(const services::view& before, const services::view& after) {
+  summary_update out;
   for_each_difference(before.by_name, after.by_name, [&](const named_service* old_one, const named_service* next) {
     if (next == nullptr) return out.removed.push_back(old_one->name);
     const bool is_claimed = after.claims.names.get(next->name) != nullptr;

@@ -15,7 +15,7 @@ namespace muster::agents {
                                             const services::view& after, std::vector<std::string>& machines);
 [[nodiscard]] topic_update machine_difference(const std::string& machine, const services::view& before,
                                               const services::view& after);
-[[nodiscard]] outline_update outline_difference(const services::view& before, const services::view& after);
+[[nodiscard]] summary_update summary_difference(const services::view& before, const services::view& after);
 
 /// Moves the changed instances out of the update.
 [[nodiscard]] std::vector<std::pair<services::place, services::instance>> take_instances(topic_update& update);

@@ -122,7 +122,7 @@ void directory::handle_silence(const std::string& agent, bool is_silent, instant
 
 void directory::note_missed_pings(const std::string& agent, instant now) {
   if (agent == own_name_) return;
-  if (now > std::exchange(last_loss_at_, now) + loss_gap_max && !is_cut_off_) lost_together_.clear();
+  if (now > std::exchange(last_loss_at_, now) + loss_gap_max && !is_partitioned_) lost_together_.clear();
   lost_together_.insert(agent);
   const auto proves_network = [&](const auto& other) {
     const auto& known = other.second;
@@ -130,14 +130,14 @@ void directory::note_missed_pings(const std::string& agent, instant now) {
     return other.first != own_name_ && !known.is_silent && (known.has_session || has_just_closed);
   };
   if (lost_together_.size() < 2 || std::ranges::any_of(agents_, proves_network)) return;
-  is_cut_off_ = true;
-  cut_off_ends_at_ = instant_never;
+  is_partitioned_ = true;
+  partition_ends_at_ = instant_never;
 }
 
 void directory::note_heard(const std::string& agent, instant now) {
   if (agent == own_name_) return;
   lost_together_.erase(agent);
-  if (is_cut_off_) cut_off_ends_at_ = std::min(cut_off_ends_at_, now + return_time_max);
+  if (is_partitioned_) partition_ends_at_ = std::min(partition_ends_at_, now + return_time_max);
 }
 
 void directory::handle_closed(const std::string& agent, instant now) {
@@ -155,14 +155,14 @@ void directory::begin_grace(const std::string& agent, entry& known, instant now)
 
 void directory::handle_tick(instant now) {
   if (wait_ && now >= wait_->end()) wait_.reset();
-  if (now >= cut_off_ends_at_) {
-    cut_off_ends_at_ = instant_never;
-    is_cut_off_ = false;
+  if (now >= partition_ends_at_) {
+    partition_ends_at_ = instant_never;
+    is_partitioned_ = false;
   }
   while (!deadlines_.empty() && deadlines_.begin()->first <= now) {
     const auto agent = deadlines_.begin()->second;
     auto& known = agents_.at(agent);
-    if (is_cut_off_ && known.is_silent) {
+    if (is_partitioned_ && known.is_silent) {
       set_deadline(agent, known, now + removal_retry_interval);
     } else if (known.is_silent || known.is_leaving) {
       remove(agent);
@@ -173,7 +173,7 @@ void directory::handle_tick(instant now) {
 }
 
 instant directory::next_deadline() const noexcept {
-  return std::min({wait_ ? wait_->end() : instant_never, cut_off_ends_at_,
+  return std::min({wait_ ? wait_->end() : instant_never, partition_ends_at_,
                    deadlines_.empty() ? instant_never : deadlines_.begin()->first});
 }
 
@@ -181,8 +181,8 @@ machine_stamp directory::stamp_of(const std::string& agent) const {
   const auto found = agents_.find(agent);
   if (found == agents_.end()) return {agent};
   const auto& known = found->second;
-  const auto unless_silent = known.has_session ? hearing::heard : hearing::closed;
-  return {agent, known.is_silent ? hearing::silent : unless_silent, known.version};
+  const auto unless_silent = known.has_session ? contact_state::heard : contact_state::closed;
+  return {agent, known.is_silent ? contact_state::silent : unless_silent, known.version};
 }
 
 std::vector<std::string> directory::names_heard() const {
@@ -229,7 +229,7 @@ void directory::remove(const std::string& agent) {
   MUSTER_INVARIANT(shown_.size() == agents_.size() && silent_count_ <= agents_.size(), "each known agent is shown");
   // Stop assuming a partition once fewer than two of the machines that failed together are left. By removing them, an
   // operator confirms that they are really dead.
-  if (lost_together_.erase(agent) != 0 && lost_together_.size() < 2) is_cut_off_ = false;
+  if (lost_together_.erase(agent) != 0 && lost_together_.size() < 2) is_partitioned_ = false;
   events_.push_back(event{severity::info, known.is_leaving ? "agent_left" : "agent_removed"}.with("node", agent));
 }
 

@@ -52,7 +52,7 @@ class directory {
   [[nodiscard]] machine_stamp stamp_of(const std::string& agent) const;
   /// Whether this replica is probably partitioned: several machines have stopped answering at once, without a shutdown
   /// or a closed connection, and no other machine answers. In that state, it removes no silent agent automatically.
-  [[nodiscard]] bool is_cut_off() const noexcept { return is_cut_off_; }
+  [[nodiscard]] bool is_partitioned() const noexcept { return is_partitioned_; }
   [[nodiscard]] std::vector<event> poll_events() { return std::exchange(events_, {}); }
   [[nodiscard]] std::vector<presence_change> poll_presence() { return std::exchange(presence_changes_, {}); }
   [[nodiscard]] instant next_deadline() const noexcept;
@@ -89,8 +89,8 @@ class directory {
   catalog::named_map<catalog::hosted> shown_;
   std::set<std::string> lost_together_;  ///< the latest group of machines that missed their pings together
   instant last_loss_at_{};
-  bool is_cut_off_{false};
-  instant cut_off_ends_at_{instant_never};
+  bool is_partitioned_{false};
+  instant partition_ends_at_{instant_never};
   std::optional<arrival_wait> wait_;
   std::vector<event> events_;
   std::vector<presence_change> presence_changes_;

@@ -30,25 +30,25 @@ void feed::handle(link_id link, const change_topics& message) {
   }
 }
 
-void feed::handle(link_id link, const change_inquiries& message) {
+void feed::handle(link_id link, const change_machine_watches& message) {
   auto& machines = machines_of_[link];
   for (const auto& machine : message.dropped) {
     if (machines.erase(machine) == 0) continue;
-    const auto found = inquiries_.find(machine);
-    MUSTER_INVARIANT(found != inquiries_.end(), "both indices have the same inquiries");
+    const auto found = machine_watches_.find(machine);
+    MUSTER_INVARIANT(found != machine_watches_.end(), "both indices have the same inquiries");
     found->second.followers.erase(link);
     found->second.newcomers.erase(link);
   }
   for (const auto& machine : message.added) {
     const bool is_allowed = machines.size() < directory::agents_max && machine.size() <= topic_bytes_max;
-    if (is_allowed && machines.insert(machine).second) inquiries_[machine].newcomers.insert(link);
+    if (is_allowed && machines.insert(machine).second) machine_watches_[machine].newcomers.insert(link);
   }
 }
 
 void feed::forget(link_id link) {
   handle(link, unsubscribe{});
   const auto& machines = machines_of_[link];
-  handle(link, change_inquiries{.dropped = {machines.begin(), machines.end()}});
+  handle(link, change_machine_watches{.dropped = {machines.begin(), machines.end()}});
   machines_of_.erase(link);
   stamped_.erase(link);
 }
@@ -72,15 +72,15 @@ std::vector<outgoing> feed::poll_messages(const services::view& view, const dire
                                           const grid_facts& facts) {
   MUSTER_INVARIANT(view.index >= view_.index, "a replica's view only advances");
   const auto before = std::exchange(view_, view);
-  // Send the per-machine updates (`testimony`) first. While an agent is verifying a machine's state, it ignores topic
-  // updates about that machine, and only a `testimony` can end the verification.
+  // Send the per-machine updates (`machine_status`) first. While an agent is verifying a machine's state, it ignores
+  // topic updates about that machine, and only a `machine_status` can end the verification.
   testify(before, reports);
   if (before.index != view.index) send_changes(before, reports);
   if (facts != facts_) send(subscribers_, facts_ = facts);
   if (!new_subscribers_.empty()) {
-    auto outlines = outline_difference(/*before=*/{}, view_);
-    outlines.is_whole = true;
-    send(new_subscribers_, std::move(outlines));
+    auto summaries = summary_difference(/*before=*/{}, view_);
+    summaries.is_whole = true;
+    send(new_subscribers_, std::move(summaries));
     send(new_subscribers_, facts_);
     subscribers_.merge(new_subscribers_);
   }
@@ -103,8 +103,8 @@ void feed::send_changes(const services::view& before, const directory& reports) 
   observation::for_each_changed(before.by_name, view_.by_name, send_if_followed);
   send_if_followed(everything, nullptr);
   if (!before.hosts.is_same_as(view_.hosts)) send_if_followed(all_hosts, nullptr);
-  auto outlines = outline_difference(before, view_);
-  if (!outlines.changed.empty() || !outlines.removed.empty()) send(subscribers_, std::move(outlines));
+  auto summaries = summary_difference(before, view_);
+  if (!summaries.changed.empty() || !summaries.removed.empty()) send(subscribers_, std::move(summaries));
 }
 
 void feed::send_topic(const link_set& links, const std::string& topic, const services::view* before,
@@ -115,7 +115,7 @@ void feed::send_topic(const link_set& links, const std::string& topic, const ser
   std::ranges::sort(machines);
   machines.erase(std::unique(machines.begin(), machines.end()), machines.end());
   for (const auto& machine : machines) {
-    if (auto stamp = reports.stamp_of(machine); stamp.hearing != hearing::absent) {
+    if (auto stamp = reports.stamp_of(machine); stamp.contact_state != contact_state::absent) {
       out.stamps.push_back(std::move(stamp));
     }
   }
@@ -127,18 +127,18 @@ void feed::send_topic(const link_set& links, const std::string& topic, const ser
 }
 
 void feed::testify(const services::view& before, const directory& reports) {
-  std::erase_if(inquiries_,
+  std::erase_if(machine_watches_,
                 [](const auto& entry) { return entry.second.followers.empty() && entry.second.newcomers.empty(); });
-  for (auto& [machine, open] : inquiries_) {
+  for (auto& [machine, open] : machine_watches_) {
     const auto stamp = reports.stamp_of(machine);
     const bool has_changed = std::exchange(open.stamp, stamp) != stamp ||
                              before.by_machine.find(machine) != view_.by_machine.find(machine) ||
                              before.find_host(machine) != view_.find_host(machine);
     if (has_changed && !open.followers.empty()) {
-      send(open.followers, testimony{stamp, machine_difference(machine, before, view_)});
+      send(open.followers, machine_status{stamp, machine_difference(machine, before, view_)});
     }
     if (open.newcomers.empty()) continue;
-    testimony whole{stamp, machine_difference(machine, /*before=*/{}, view_)};
+    machine_status whole{stamp, machine_difference(machine, /*before=*/{}, view_)};
     whole.update.is_whole = true;
     send(open.newcomers, std::move(whole));
     open.followers.merge(open.newcomers);

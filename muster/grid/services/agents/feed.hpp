@@ -17,7 +17,7 @@ class feed {
   void handle(link_id link, const change_topics& message);
   void handle(link_id link, const sync_mark& message) { marks_.emplace_back(link, message); }
   void handle(link_id link, const unsubscribe& message);
-  void handle(link_id link, const change_inquiries& message);
+  void handle(link_id link, const change_machine_watches& message);
   /// From now on, includes each machine's liveness and version in the updates on this link. Call it when the agent has
   /// shown that it supports them, by sending a `versioned_report`.
   void use_stamps(link_id link) { stamped_.insert(link); }
@@ -32,7 +32,7 @@ class feed {
 
  private:
   using link_set = std::set<link_id>;
-  struct inquiry {
+  struct machine_watch {
     link_set followers;
     link_set newcomers;  ///< the links that have not received the machine's full state yet
     machine_stamp stamp;
@@ -57,7 +57,7 @@ class feed {
   std::map<std::string, link_set, std::less<>> new_followers_;
   link_set stamped_;
   std::map<link_id, std::set<std::string>> machines_of_;
-  std::map<std::string, inquiry> inquiries_;  ///< the subscriptions to single machines, by machine name
+  std::map<std::string, machine_watch> machine_watches_;  ///< the subscriptions to single machines, by machine name
   std::vector<std::pair<link_id, sync_mark>> marks_;
   std::vector<outgoing> messages_;
 };

@@ -7,12 +7,12 @@
 namespace muster::agents {
 namespace {
 
-/// The minimum time between two broadcasts of the replica's agent count (`census`). A broadcast for every agent that
-/// connects would cause too much traffic.
-constexpr duration census_interval = std::chrono::seconds{1};
+/// The minimum time between two broadcasts of the replica's agent count (`replica_summary`). A broadcast for every
+/// agent that connects would cause too much traffic.
+constexpr duration replica_summary_interval = std::chrono::seconds{1};
 /// How long a replica must stay stale before the agents are notified. The delay hides the moment of staleness that
 /// every change of the master causes.
-constexpr duration standing_delay = std::chrono::seconds{1};
+constexpr duration staleness_delay = std::chrono::seconds{1};
 /// A grid within these limits counts as small: sending each change to each agent is cheap, so agents may subscribe to
 /// all services.
 constexpr std::size_t small_grid_agents_max = 100;
@@ -31,8 +31,8 @@ void hub::handle_serving(bool is_new_grid, instant now, instant old_sessions_end
   if (accepts_agents_ && !is_new_grid) directory_.await_agents({std::max(now, old_sessions_end), std::move(expected)});
 }
 
-void hub::handle_standing(bool is_outdated, instant now) {
-  outdated_from_ = is_outdated ? std::min(outdated_from_, now + standing_delay) : instant_never;
+void hub::handle_staleness(bool is_stale, instant now) {
+  stale_from_ = is_stale ? std::min(stale_from_, now + staleness_delay) : instant_never;
 }
 
 void hub::handle_session(const session_event& happened, instant now) {
@@ -82,15 +82,15 @@ result<void> hub::receive(const std::string& agent, session& from, byte_view con
                    outcome = directory_.handle_report(agent, {/*version=*/{}, std::move(report)}, now);
                  },
                  [&](versioned_report& report) { outcome = directory_.handle_report(agent, std::move(report), now); },
-                 [&](roll_call&) {
-                   ready_.messages.push_back({{link}, encode(roll{directory_.names_heard()})});
+                 [&](live_agents_request&) {
+                   ready_.messages.push_back({{link}, encode(live_agents{directory_.names_heard()})});
                  },
                  [&](farewell&) { directory_.handle_farewell(agent); },
                  [&](http_call& call) {
-                   ready_.tunnel.push_back({link, std::move(call)});
+                   ready_.http_forwarder.push_back({link, std::move(call)});
                  },
                  [&](http_cancel& cancel) {
-                   ready_.tunnel.push_back({link, cancel});
+                   ready_.http_forwarder.push_back({link, cancel});
                  },
                  [&](services::wake_request& wanted) { ready_.wakes.push_back(std::move(wanted)); },
                  [&](auto& request) { feed_.handle(link, request); },
@@ -103,42 +103,43 @@ void hub::end_session(const std::string& agent, const session& ended, instant no
   directory_.handle_closed(agent, now);
   feed_.forget(ended.link);
   std::erase(newcomers_, ended.link);
-  ready_.tunnel.push_back({ended.link, http_cancel{}});
+  ready_.http_forwarder.push_back({ended.link, http_cancel{}});
 }
 
 hub::ready hub::poll_ready(const services::view& view, bool knows_services, const grid_facts& facts, instant now) {
   for (auto& entry : directory_.poll_events()) ready_.events.push_back(std::move(entry));
   ready_.presence = directory_.poll_presence();
-  send_standing(now);
+  send_staleness(now);
   for (auto& message : feed_.poll_messages(view, directory_, facts)) ready_.messages.push_back(std::move(message));
   for (auto& [link, answer] : std::exchange(answers_, {})) {
     ready_.messages.push_back({{link}, encode(std::move(answer))});
   }
   if (sessions_.empty()) {
-    is_census_due_ = false;
-  } else if (now >= next_census_ || !newcomers_.empty() || has_urgent_news(knows_services)) {
+    is_replica_summary_due_ = false;
+  } else if (now >= next_replica_summary_ || !newcomers_.empty() || has_urgent_news(knows_services)) {
     const bool is_small = sessions_.size() <= small_grid_agents_max && has_few_instances(view);
-    send_census({directory_.agents_heard(), knows_services, facts.knows_master, is_small}, now);
+    send_replica_summary({directory_.agents_heard(), knows_services, facts.knows_master, is_small}, now);
   } else {
-    is_census_due_ = true;
+    is_replica_summary_due_ = true;
   }
   return std::exchange(ready_, {});
 }
 
-void hub::send_standing(instant now) {
-  const bool is_outdated = now >= outdated_from_;
-  const bool has_changed = std::exchange(standing_.is_outdated, is_outdated) != is_outdated;
-  if (!has_changed && (!is_outdated || newcomers_.empty())) return;
+void hub::send_staleness(instant now) {
+  const bool is_stale = now >= stale_from_;
+  const bool has_changed = std::exchange(staleness_.is_stale, is_stale) != is_stale;
+  if (!has_changed && (!is_stale || newcomers_.empty())) return;
   std::vector<link_id> links;
   for (const auto& [agent, known] : sessions_) {
     const bool is_news = has_changed || std::ranges::count(newcomers_, known.link) != 0;
-    if (is_news && known.version >= node_protocol::version_with_standing) links.push_back(known.link);
+    if (is_news && known.version >= node_protocol::version_with_staleness) links.push_back(known.link);
   }
-  if (!links.empty()) ready_.messages.push_back({std::move(links), encode(standing_)});
+  if (!links.empty()) ready_.messages.push_back({std::move(links), encode(staleness_)});
 }
 
 bool hub::has_urgent_news(bool knows_services) const {
-  return knows_services != census_.knows_services || directory_.is_cut_off() != attendance_.is_cut_off;
+  return knows_services != replica_summary_.knows_services ||
+         directory_.is_partitioned() != live_digest_.is_partitioned;
 }
 
 std::vector<link_id> hub::all_links() const {
@@ -149,26 +150,28 @@ std::vector<link_id> hub::all_links() const {
   return out;
 }
 
-void hub::send_census(const census& current, instant now) {
-  auto for_census = std::exchange(newcomers_, {});
-  auto for_attendance = for_census;
-  is_census_due_ = now < next_census_ && !has_urgent_news(current.knows_services);
-  if (!is_census_due_) {
-    next_census_ = now + census_interval;
-    if (std::exchange(census_, current) != current) for_census = all_links();
-    const attendance present{directory_.digest(), directory_.is_cut_off()};
-    if (std::exchange(attendance_, present) != present) for_attendance = all_links();
+void hub::send_replica_summary(const replica_summary& current, instant now) {
+  auto for_replica_summary = std::exchange(newcomers_, {});
+  auto for_live_digest = for_replica_summary;
+  is_replica_summary_due_ = now < next_replica_summary_ && !has_urgent_news(current.knows_services);
+  if (!is_replica_summary_due_) {
+    next_replica_summary_ = now + replica_summary_interval;
+    if (std::exchange(replica_summary_, current) != current) for_replica_summary = all_links();
+    const live_agents_digest present{directory_.digest(), directory_.is_partitioned()};
+    if (std::exchange(live_digest_, present) != present) for_live_digest = all_links();
   }
   // Send a new agent the values that were last broadcast, not the current ones. If a current value changed back before
   // the next broadcast, nothing would be sent, and the new agent would keep the wrong value.
-  std::erase_if(for_attendance, [this](link_id link) { return !feed_.uses_stamps(link); });
-  if (!for_attendance.empty()) ready_.messages.push_back({std::move(for_attendance), encode(attendance_)});
-  if (!for_census.empty()) ready_.messages.push_back({std::move(for_census), encode(census_)});
+  std::erase_if(for_live_digest, [this](link_id link) { return !feed_.uses_stamps(link); });
+  if (!for_live_digest.empty()) ready_.messages.push_back({std::move(for_live_digest), encode(live_digest_)});
+  if (!for_replica_summary.empty()) {
+    ready_.messages.push_back({std::move(for_replica_summary), encode(replica_summary_)});
+  }
 }
 
 instant hub::next_deadline() const noexcept {
-  return std::min({directory_.next_deadline(), is_census_due_ ? next_census_ : instant_never,
-                   standing_.is_outdated ? instant_never : outdated_from_});
+  return std::min({directory_.next_deadline(), is_replica_summary_due_ ? next_replica_summary_ : instant_never,
+                   staleness_.is_stale ? instant_never : stale_from_});
 }
 
 }  // namespace muster::agents

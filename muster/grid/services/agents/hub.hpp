@@ -22,14 +22,14 @@ class hub {
  public:
   /// The agent has sent an HTTP request, or has cancelled one. A `http_cancel` with the id 0 stands for all requests of
   /// the link.
-  struct tunnel_event {
+  struct forwarded_event {
     link_id link;
     std::variant<http_call, http_cancel> content;
   };
   struct ready {
     std::vector<event> events;
     std::vector<outgoing> messages;
-    std::vector<tunnel_event> tunnel;
+    std::vector<forwarded_event> http_forwarder;
     std::vector<services::wake_request> wakes;
     std::vector<presence_change> presence;
   };
@@ -47,7 +47,7 @@ class hub {
   /// client can read its own writes at the agent.
   void handle_answer(link_id link, http_answer answer) { answers_.emplace_back(link, std::move(answer)); }
   /// Records whether this replica is stale. The agents are notified only if it stays stale for a while.
-  void handle_standing(bool is_outdated, instant now);
+  void handle_staleness(bool is_stale, instant now);
   void handle_tick(instant now) { directory_.handle_tick(now); }
   void forget(const std::string& agent) { directory_.forget(agent); }
 
@@ -65,10 +65,10 @@ class hub {
 
   [[nodiscard]] result<void> receive(const std::string& agent, session& from, byte_view content, instant now);
   void end_session(const std::string& agent, const session& ended, instant now);
-  /// Sends the summaries by which agents choose a replica (`census` and `attendance`) to new agents, and to all agents
-  /// if they have changed.
-  void send_census(const census& current, instant now);
-  void send_standing(instant now);
+  /// Sends the summaries by which agents choose a replica (`replica_summary` and `live_agents_digest`) to new agents,
+  /// and to all agents if they have changed.
+  void send_replica_summary(const replica_summary& current, instant now);
+  void send_staleness(instant now);
   [[nodiscard]] bool has_urgent_news(bool knows_services) const;
   [[nodiscard]] std::vector<link_id> all_links() const;
 
@@ -76,13 +76,13 @@ class hub {
   directory directory_;
   feed feed_;
   std::map<std::string, session> sessions_;  ///< by the agents' names
-  std::vector<link_id> newcomers_;           ///< the new links, which have not been sent `census_` yet
-  census census_;                            ///< as last sent to all agents
-  attendance attendance_;                    ///< as last sent to all agents
-  standing standing_;                        ///< as last sent to all agents
-  instant outdated_from_{instant_never};
-  instant next_census_{};
-  bool is_census_due_{false};
+  std::vector<link_id> newcomers_;           ///< the new links, which have not been sent `replica_summary_` yet
+  replica_summary replica_summary_;          ///< as last sent to all agents
+  live_agents_digest live_digest_;           ///< as last sent to all agents
+  staleness_notice staleness_;               ///< as last sent to all agents
+  instant stale_from_{instant_never};
+  instant next_replica_summary_{};
+  bool is_replica_summary_due_{false};
   std::vector<std::pair<link_id, http_answer>> answers_;
   ready ready_;
 };

@@ -31,7 +31,7 @@ struct agent_reader : catalog::basic_service_reader<agent_reader> {
     get(judged.can_wake);
     judged.is_asleep = judged.is_idle && node_protocol::says_instance_sleeps(judged.reason);
   }
-  void get(hearing& heard) { heard = get_enum(in_, hearing::heard); }
+  void get(contact_state& heard) { heard = get_enum(in_, contact_state::heard); }
   void get(topic_update& update) {
     get<topic_update>(update);
     for (const auto& one : update.changed) require(!one.owner || *one.owner < update.owners.size());
@@ -58,11 +58,11 @@ result<Message> read_message(byte_view input) {
 
 bytes encode(const from_agent& message) { return write_message(message); }
 bytes encode(const to_agent& message) { return write_message(message); }
-bytes encode(const stored_knowledge& stored) { return write_message(stored); }
+bytes encode(const stored_snapshot& stored) { return write_message(stored); }
 
 result<from_agent> decode_from_agent(byte_view input) { return read_message<from_agent>(input); }
 result<to_agent> decode_to_agent(byte_view input) { return read_message<to_agent>(input); }
-result<stored_knowledge> decode_stored_knowledge(byte_view input) { return read_message<stored_knowledge>(input); }
+result<stored_snapshot> decode_stored_snapshot(byte_view input) { return read_message<stored_snapshot>(input); }
 
 std::uint64_t hash_of_name(std::string_view name) {
   std::uint64_t hash = 0;

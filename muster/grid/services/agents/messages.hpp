@@ -47,22 +47,22 @@ struct machine_version {
   friend auto operator<=>(const machine_version&, const machine_version&) = default;
 };
 
-/// A `machine_report` with its version, used since the protocol version `version_with_witnesses`. It also tells the
-/// replica that this agent understands the newer messages `stamped_update` and `attendance`.
+/// A `machine_report` with its version, used since the protocol version `version_with_confirmers`. It also tells the
+/// replica that this agent understands the newer messages `stamped_update` and `live_agents_digest`.
 struct versioned_report {
   machine_version version{};
   machine_report report{};
 };
 
 /// Changes an agent's subscriptions to individual machines. The replica sends the state of each added machine (a
-/// `testimony`), and then each change of it.
-struct change_inquiries {
+/// `machine_status`), and then each change of it.
+struct change_machine_watches {
   std::vector<std::string> dropped{};
   std::vector<std::string> added{};
 };
 
-/// Requests the names of the agents that the replica considers alive. The replica answers with a `roll`.
-struct roll_call {};
+/// Requests the names of the agents that the replica considers alive. The replica answers with a `live_agents`.
+struct live_agents_request {};
 
 /// Announces a graceful shutdown. Unless the agent returns soon, its instances are removed instead of turning critical.
 struct farewell {};
@@ -100,8 +100,9 @@ struct http_cancel {
   std::uint64_t id{0};
 };
 
-using from_agent = std::variant<machine_report, farewell, subscribe, unsubscribe, change_topics, sync_mark, http_call,
-                                http_cancel, services::wake_request, versioned_report, change_inquiries, roll_call>;
+using from_agent =
+    std::variant<machine_report, farewell, subscribe, unsubscribe, change_topics, sync_mark, http_call, http_cancel,
+                 services::wake_request, versioned_report, change_machine_watches, live_agents_request>;
 
 // --- From a replica to every agent ---
 
@@ -111,31 +112,31 @@ struct rejection {
 };
 
 /// A summary of the replica's state, by which agents choose the replica to read from.
-struct census {
+struct replica_summary {
   std::uint64_t agents_heard{0};
   bool knows_services{false};
   bool knows_master{false};
   bool is_small{false};  ///< the grid is so small that each agent may subscribe to `everything`
 
-  friend bool operator==(const census&, const census&) = default;
+  friend bool operator==(const replica_summary&, const replica_summary&) = default;
 };
 
 /// Tells the agent whether the replica is stale, which the agent cannot always detect itself. It exists since the
-/// protocol version `version_with_standing`.
-struct standing {
-  bool is_outdated{false};  ///< the replica knows that it may be missing changes
+/// protocol version `version_with_staleness`.
+struct staleness_notice {
+  bool is_stale{false};  ///< the replica knows that it may be missing changes
 };
 
-struct attendance {
+struct live_agents_digest {
   /// The XOR of the name hashes of all agents that the replica considers alive. So the XOR of two replicas' digests
   /// does not change when both gain or lose the same agent.
   std::uint64_t digest{0};
-  bool is_cut_off{false};  ///< the replica is probably partitioned from the other machines
+  bool is_partitioned{false};  ///< the replica is probably partitioned from the other machines
 
-  friend bool operator==(const attendance&, const attendance&) = default;
+  friend bool operator==(const live_agents_digest&, const live_agents_digest&) = default;
 };
 
-struct roll {
+struct live_agents {
   std::vector<std::string> heard{};
 };
 
@@ -151,9 +152,9 @@ struct grid_facts {
   friend bool operator==(const grid_facts&, const grid_facts&) = default;
 };
 
-struct outline_update {
+struct summary_update {
   bool is_whole{false};
-  std::vector<services::outline> changed{};
+  std::vector<services::service_summary> changed{};
   std::vector<std::string> removed{};
 };
 
@@ -184,7 +185,7 @@ struct topic_update {
 };
 
 /// The state of a replica's contact with an agent, from worst to best.
-enum class hearing : std::uint8_t {
+enum class contact_state : std::uint8_t {
   absent,
   silent,
   /// The agent's session has just ended; its registered instances still pass, but its deployed instances do not.
@@ -195,7 +196,7 @@ enum class hearing : std::uint8_t {
 /// An agent's liveness and version, as one replica sees them.
 struct machine_stamp {
   std::string name{};
-  agents::hearing hearing{};
+  agents::contact_state contact_state{};
   machine_version version{};
 
   friend bool operator==(const machine_stamp&, const machine_stamp&) = default;
@@ -206,9 +207,9 @@ struct stamped_update {
   std::vector<machine_stamp> stamps{};  ///< one for each machine in the update, except those unknown to the replica
 };
 
-/// A replica's view of one machine, in answer to `change_inquiries`. It is sent before the topic updates for the same
-/// change, and may come from any replica.
-struct testimony {
+/// A replica's view of one machine, in answer to `change_machine_watches`. It is sent before the topic updates for the
+/// same change, and may come from any replica.
+struct machine_status {
   machine_stamp stamp{};
   topic_update update{};  ///< the machine's host and instances; `update.topic` is unused
 };
@@ -226,19 +227,20 @@ struct http_answer {
   std::vector<http_header> headers{};
 };
 
-using to_agent = std::variant<rejection, census, grid_facts, outline_update, topic_update, sync_mark, http_answer,
-                              attendance, roll, stamped_update, testimony, standing>;
+using to_agent =
+    std::variant<rejection, replica_summary, grid_facts, summary_update, topic_update, sync_mark, http_answer,
+                 live_agents_digest, live_agents, stamped_update, machine_status, staleness_notice>;
 
 // --- What an agent saves on disk for its next start ---
 
-struct stored_knowledge {
+struct stored_snapshot {
   std::int64_t saved_at_ms{0};
   std::int64_t last_contact_ms{0};
   bool is_handed_over{false};  ///< saved by a reload, so the data is still current
-  bool was_cut_off{false};
+  bool was_partitioned{false};
   std::map<std::string, std::int64_t> ttls{};  ///< each TTL check's remaining milliseconds; saved only for a reload
   std::optional<grid_facts> facts{};           ///< empty if the agent has never reached a replica
-  outline_update outlines{};
+  summary_update summaries{};
   std::vector<std::string> topics{};
   stamped_update content{};  ///< the instances and hosts of `topics`
 };
@@ -251,11 +253,11 @@ struct outgoing {
 
 [[nodiscard]] bytes encode(const from_agent& message);
 [[nodiscard]] bytes encode(const to_agent& message);
-[[nodiscard]] bytes encode(const stored_knowledge& stored);
+[[nodiscard]] bytes encode(const stored_snapshot& stored);
 /// The decoders accept untrusted input, and fail with `corrupt` if it is malformed.
 [[nodiscard]] result<from_agent> decode_from_agent(byte_view input);
 [[nodiscard]] result<to_agent> decode_to_agent(byte_view input);
-[[nodiscard]] result<stored_knowledge> decode_stored_knowledge(byte_view input);
+[[nodiscard]] result<stored_snapshot> decode_stored_snapshot(byte_view input);
 
 /// Hashes an agent's name. Every release must compute the same value, because digests from different replicas are
 /// compared, and the node id that Consul's clients see is derived from it.

@@ -8,10 +8,10 @@
 
 namespace muster::agents {
 
-void mirror::restore(stored_knowledge stored, instant now) {
-  stored.outlines.is_whole = true;
-  handle(stored.outlines);
-  has_current_outlines_ = false;
+void mirror::restore(stored_snapshot stored, instant now) {
+  stored.summaries.is_whole = true;
+  handle(stored.summaries);
+  has_current_summaries_ = false;
   for (const auto& topic : stored.topics) {
     topics_[topic].wanted_at = now;
     known_.put(topic, true);
@@ -65,7 +65,7 @@ void mirror::drop_unwanted(instant now) {
 }
 
 bool mirror::is_current() const {
-  return has_current_outlines_ &&
+  return has_current_summaries_ &&
          std::ranges::all_of(topics_, [](const auto& topic) { return topic.second.is_current; });
 }
 
@@ -79,36 +79,36 @@ subscribe mirror::subscribe_again() {
     out.topics.push_back(topic);
     state.is_current = false;
   }
-  has_current_outlines_ = false;
+  has_current_summaries_ = false;
   topic_changes_ = {};
   return out;
 }
 
 // --- Updates from the replica that the agent reads from ---
 
-void mirror::handle(const outline_update& update) {
-  has_current_outlines_ |= update.is_whole;
-  if (!has_current_outlines_) return;  // ignore a late update from an earlier subscription at this replica
+void mirror::handle(const summary_update& update) {
+  has_current_summaries_ |= update.is_whole;
+  if (!has_current_summaries_) return;  // ignore a late update from an earlier subscription at this replica
   const auto claims_before = view().claims.names;
   std::set<std::string> gone{update.removed.begin(), update.removed.end()};
   if (update.is_whole) {
-    for (const auto& known : view().outlines) gone.insert(known.name);
+    for (const auto& known : view().summaries) gone.insert(known.name);
   }
   for (const auto& next : update.changed) {
     gone.erase(in_lower_case(next.name));
-    set_outline(next.name, &next);
+    set_summary(next.name, &next);
   }
-  for (const auto& name : gone) set_outline(name, nullptr);
+  for (const auto& name : gone) set_summary(name, nullptr);
   if (!claims_before.is_same_as(view().claims.names)) own_.handle_claims();
 }
 
-void mirror::set_outline(std::string_view name, const services::outline* next) {
-  const auto count_claim = [this](const services::outline* one, int step) {
+void mirror::set_summary(std::string_view name, const services::service_summary* next) {
+  const auto count_claim = [this](const services::service_summary* one, int step) {
     if (one != nullptr && one->is_claimed) editor_.claims().count_names({{.name = one->name, .tags = one->tags}}, step);
   };
-  count_claim(view().outlines.get(in_lower_case(name)), -1);
+  count_claim(view().summaries.get(in_lower_case(name)), -1);
   count_claim(next, 1);
-  editor_.set_outline(name, next);
+  editor_.set_summary(name, next);
 }
 
 bool mirror::accepts(const topic_update& update) {
@@ -141,10 +141,12 @@ void mirror::handle(stamped_update received) {
 void mirror::check_stamp(const machine_stamp& told) {
   if (told.name == own_.name() || doubts_.contains(told.name)) return;
   const auto* shown = stamps_.get(told.name);
-  if (shown != nullptr && (told.version < shown->version || told.hearing < shown->hearing)) return doubt(told.name);
+  if (shown != nullptr && (told.version < shown->version || told.contact_state < shown->contact_state)) {
+    return doubt(told.name);
+  }
   // Start verifying a new, unresponsive machine only after this update has been applied. Its instances then appear as
   // critical, rather than not at all, while the other replicas are queried.
-  if (shown == nullptr && told.hearing != hearing::heard) new_doubts_.insert(told.name);
+  if (shown == nullptr && told.contact_state != contact_state::heard) new_doubts_.insert(told.name);
   stamps_.put(told.name, told);
   unused_stamps_.erase(told.name);
 }
@@ -204,11 +206,11 @@ void mirror::doubt(const std::string& machine) {
   if (in_lower_case(machine) != in_lower_case(own_.name())) doubts_.insert(machine);
 }
 
-bool mirror::show(const machine_picture& picture, bool is_from_source) {
-  const auto& machine = picture.stamp.name;
+bool mirror::show(const machine_snapshot& snapshot, bool is_from_source) {
+  const auto& machine = snapshot.stamp.name;
   MUSTER_INVARIANT(doubts_.contains(machine), "only the source shows a machine that is not in doubt");
   bool is_whole = true;
-  for (const auto& [at, one] : picture.instances) {
+  for (const auto& [at, one] : snapshot.instances) {
     // Skip unsubscribed topics, because `settle` would remove them again.
     if (is_from_source && !knows(at.first)) continue;
     // Let only the replica that the agent reads from move an instance here from another machine, because replicas may
@@ -219,18 +221,18 @@ bool mirror::show(const machine_picture& picture, bool is_from_source) {
     is_whole &= is_free;
   }
   for (const auto& at : places_on(machine)) {
-    if (!picture.instances.contains(at)) erase(at);
+    if (!snapshot.instances.contains(at)) erase(at);
   }
-  if (!is_from_source || knows(all_hosts)) editor_.set_host(machine, picture.host);
-  stamps_.put(machine, picture.stamp);
-  if (picture.stamp.hearing == hearing::absent) stamps_.erase(machine);
+  if (!is_from_source || knows(all_hosts)) editor_.set_host(machine, snapshot.host);
+  stamps_.put(machine, snapshot.stamp);
+  if (snapshot.stamp.contact_state == contact_state::absent) stamps_.erase(machine);
   return is_whole;
 }
 
 void mirror::show_as_silent(const std::string& machine) {
   const auto* shown = stamps_.get(machine);
-  if (shown == nullptr || shown->hearing == hearing::silent) return;
-  stamps_.put(machine, {machine, hearing::silent, shown->version});
+  if (shown == nullptr || shown->contact_state == contact_state::silent) return;
+  stamps_.put(machine, {machine, contact_state::silent, shown->version});
   for (const auto& at : places_on(machine)) {
     const auto& one = *view().find(at);
     if (one.host) put(at, on_host(one, with_presence(*one.host, /*is_heard=*/false)));

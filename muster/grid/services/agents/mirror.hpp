@@ -15,7 +15,7 @@
 namespace muster::agents {
 
 /// One machine with all its instances, as a replica shows it.
-struct machine_picture {
+struct machine_snapshot {
   machine_stamp stamp{};
   std::shared_ptr<const catalog::host> host{};
   std::map<services::place, services::instance> instances{};
@@ -26,8 +26,8 @@ struct machine_picture {
 /// and owned by one strand.
 ///
 /// A machine is *in doubt* once the source reports it as unresponsive, or reports an older state than the mirror has.
-/// The mirror then ignores the source's topic updates about that machine, until `inquiries` has verified its state with
-/// the other replicas.
+/// The mirror then ignores the source's topic updates about that machine, until `failure_confirmation` has verified its
+/// state with the other replicas.
 class mirror {
  public:
   /// How long a topic stays subscribed after its last read. This is longer than any blocking query.
@@ -38,9 +38,9 @@ class mirror {
   mirror& operator=(const mirror&) = delete;
 
   /// Loads the service data that the agent's previous process has saved. Call it before any other function.
-  void restore(stored_knowledge stored, instant now);
+  void restore(stored_snapshot stored, instant now);
   void handle_want(const std::string& topic, instant now);
-  void handle(const outline_update& update);
+  void handle(const summary_update& update);
   void handle(stamped_update received);
   /// Applies an update from a replica of release 0.3.0. Such an update has no machine versions (stamps), so it is
   /// accepted without verification.
@@ -58,7 +58,7 @@ class mirror {
   /// Puts one replica's report about a machine whose state is being verified into the view. If `is_from_source`, only
   /// the instances of subscribed services are added; otherwise all are. Returns false if an instance was skipped
   /// because the view still lists it on another machine.
-  bool show(const machine_picture& picture, bool is_from_source);
+  bool show(const machine_snapshot& snapshot, bool is_from_source);
   /// Marks the instances of an unresponsive machine as critical, without removing them. The machine's state must be
   /// under verification.
   void show_as_silent(const std::string& machine);
@@ -82,7 +82,7 @@ class mirror {
     bool is_current{false};  ///< the replica now in use has sent the topic's full state
   };
 
-  void set_outline(std::string_view name, const services::outline* next);
+  void set_summary(std::string_view name, const services::service_summary* next);
   /// Whether to apply an update: its topic must be subscribed, and the replica now in use must have sent the topic's
   /// full state.
   [[nodiscard]] bool accepts(const topic_update& update);
@@ -104,7 +104,7 @@ class mirror {
   std::map<std::string, topic_state> topics_;
   catalog::named_map<bool> known_;
   change_topics topic_changes_;
-  bool has_current_outlines_{false};
+  bool has_current_summaries_{false};
   catalog::named_map<machine_stamp> stamps_;
   /// The machines in `stamps_` that the view no longer contained at the last `drop_unwanted`. The next call erases
   /// their entries if that is still so.

@@ -69,7 +69,7 @@ void own_instances::handle_missing(const services::place& at) {
   const auto told = told_.find(at);
   const auto server = told != told_.end() ? servers_.find(told->second.server) : servers_.end();
   const bool is_here = server != servers_.end() && server->second.state != node_protocol::server_state::destroyed;
-  if (!is_source_outdated_ || !is_here) return handle_untold(at);
+  if (!is_source_stale_ || !is_here) return handle_untold(at);
   missing_.insert(at);
 }
 
@@ -92,8 +92,8 @@ void own_instances::forget_if_gone(const std::string& server) {
   }
 }
 
-void own_instances::handle_source(bool has_source, bool is_outdated) {
-  is_source_outdated_ = is_outdated;
+void own_instances::handle_source(bool has_source, bool is_stale) {
+  is_source_stale_ = is_stale;
   if (std::exchange(has_source_, has_source) == has_source) return;
   for (const auto& [at, told] : told_) show_told(at, told);
 }

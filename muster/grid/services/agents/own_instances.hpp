@@ -30,7 +30,7 @@ class own_instances {
   /// as its server is installed on this node.
   void handle_missing(const services::place& at);
   void handle_server(const node_protocol::server_status& status);
-  void handle_source(bool has_source, bool is_outdated);
+  void handle_source(bool has_source, bool is_stale);
 
   [[nodiscard]] const std::string& name() const noexcept { return own_.host->name; }
 
@@ -48,7 +48,7 @@ class own_instances {
   std::map<std::string, node_protocol::server_status> servers_;  ///< by id
   std::set<services::place> missing_;  ///< the instances in `told_` that a stale replica does not list
   bool has_source_{false};
-  bool is_source_outdated_{false};
+  bool is_source_stale_{false};
 };
 
 /// The placeholder for the time of a status change. An agent needs no real time, because only replicas show an

@@ -51,7 +51,7 @@ void source_choice::begin_probation(link_id link, instant now) {
   if (source_ == link) source_.reset();
 }
 
-void source_choice::handle_census(link_id link, const census& counted, instant now) {
+void source_choice::handle_replica_summary(link_id link, const replica_summary& counted, instant now) {
   auto& one = replicas_.at(link);
   if (!counted.knows_services) {
     one.trusted_from = {};  // no extra delay: a starting replica waits for the agents itself
@@ -115,7 +115,7 @@ std::vector<link_id> source_choice::links() const {
   return out;
 }
 
-std::map<link_id, std::uint64_t> source_choice::witnesses(instant now) const {
+std::map<link_id, std::uint64_t> source_choice::confirmers(instant now) const {
   std::map<link_id, std::uint64_t> out;
   for (const auto& [link, one] : replicas_) {
     if (one.can_testify && can_serve(one, now)) out.emplace(link, one.present.digest);
@@ -123,14 +123,14 @@ std::map<link_id, std::uint64_t> source_choice::witnesses(instant now) const {
   return out;
 }
 
-bool source_choice::awaits_witness(instant now) const {
+bool source_choice::awaits_confirmer(instant now) const {
   if (now >= source_is_new_until_) return false;
   return now < may_return_until_ || std::ranges::any_of(replicas_, [&](const auto& entry) {
            return is_heard(entry.first) && !can_serve(entry.second, now);
          });
 }
 
-instant source_choice::witnesses_due_at(instant now) const {
+instant source_choice::confirmers_due_at(instant now) const {
   instant out{};
   for (const auto& [link, one] : replicas_) {
     if (!is_heard(link)) continue;

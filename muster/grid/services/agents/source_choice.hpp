@@ -23,17 +23,17 @@ class source_choice {
   /// Treats the agent's own replica as partitioned until another machine connects to it, or until `end`. A replica that
   /// has just started cannot detect a partition itself.
   void doubt_lone_replica(instant end) { lone_doubt_ends_at_ = end; }
-  /// Adds a replica whose session has opened. `can_testify` means that it is new enough (`version_with_witnesses`) to
+  /// Adds a replica whose session has opened. `can_testify` means that it is new enough (`version_with_confirmers`) to
   /// answer queries about single machines.
   void handle_opened(link_id link, const std::string& replica_name, bool can_testify, instant now);
   // The agent's node decides which replicas are silent or stale, and reports that through the next three functions.
   void handle_silent(link_id link, instant now);
   void handle_responsive(link_id link, instant now);
-  void handle_outdated(link_id link, bool is_outdated) { replicas_.at(link).lacks_changes = is_outdated; }
+  void handle_stale(link_id link, bool is_stale) { replicas_.at(link).lacks_changes = is_stale; }
 
-  void handle_census(link_id link, const census& counted, instant now);
-  void handle_standing(link_id link, const standing& told) { replicas_.at(link).told = told; }
-  void handle_attendance(link_id link, const attendance& present) { replicas_.at(link).present = present; }
+  void handle_replica_summary(link_id link, const replica_summary& counted, instant now);
+  void handle_staleness(link_id link, const staleness_notice& told) { replicas_.at(link).told = told; }
+  void handle_live_digest(link_id link, const live_agents_digest& present) { replicas_.at(link).present = present; }
   /// The agent has failed to decode a message, so it cannot read from this replica any more.
   void handle_unreadable(link_id link) { replicas_.at(link).is_readable = false; }
   void handle_closed(link_id link, instant now);
@@ -45,29 +45,29 @@ class source_choice {
   [[nodiscard]] bool is_heard(link_id link) const;
   [[nodiscard]] std::vector<link_id> links() const;
   [[nodiscard]] bool can_testify(link_id link) const { return replicas_.at(link).can_testify; }
-  /// Returns the *witnesses*: the replicas that are fit to read from, and new enough to answer queries about single
+  /// Returns the *confirmers*: the replicas that are fit to read from, and new enough to answer queries about single
   /// machines. Each value is the hash of that replica's list of live agents.
-  [[nodiscard]] std::map<link_id, std::uint64_t> witnesses(instant now) const;
+  [[nodiscard]] std::map<link_id, std::uint64_t> confirmers(instant now) const;
   /// Whether to wait for a second opinion about a missing machine from a replica that is starting or reconnecting.
   /// Always false once the agent has read from its current replica for a while: if that replica lacks a machine, it has
   /// seen the machine leave.
-  [[nodiscard]] bool awaits_witness(instant now) const;
+  [[nodiscard]] bool awaits_confirmer(instant now) const;
   /// Returns the time until which more replicas are likely to become available for verifying a machine's state, because
   /// a replica responds but cannot serve yet, or sessions are just opening.
-  [[nodiscard]] instant witnesses_due_at(instant now) const;
+  [[nodiscard]] instant confirmers_due_at(instant now) const;
   /// The replica from which the agent reads. An unresponsive one is kept while there is no alternative. When it
   /// responds again, it competes with the other replicas as if it had just reconnected.
   [[nodiscard]] std::optional<link_id> source() const noexcept { return source_; }
   /// Whether the replica from which the agent reads was responding at the last `advance`.
   [[nodiscard]] bool is_source_heard() const noexcept { return is_source_heard_; }
   [[nodiscard]] bool is_grid_small() const { return source_ && replicas_.at(*source_).counted.is_small; }
-  [[nodiscard]] bool is_source_cut_off() const {
-    return is_source_doubted() || (source_ && replicas_.at(*source_).present.is_cut_off);
+  [[nodiscard]] bool is_source_partitioned() const {
+    return is_source_doubted() || (source_ && replicas_.at(*source_).present.is_partitioned);
   }
   /// Whether the agent reads from its own replica, and assumes that it is partitioned because no other machine has
   /// connected to it since the start.
   [[nodiscard]] bool is_source_doubted() const { return source_ && lone_doubt_ends_at_ != instant_never; }
-  [[nodiscard]] bool is_source_outdated() const { return source_ && replicas_.at(*source_).is_outdated(); }
+  [[nodiscard]] bool is_source_stale() const { return source_ && replicas_.at(*source_).is_stale(); }
   [[nodiscard]] bool is_source_own() const { return source_ && replicas_.at(*source_).is_own; }
   /// Whether the replica in the agent's own process has stopped responding, also if its session has ended since.
   [[nodiscard]] bool is_own_silent() const noexcept { return is_own_silent_; }
@@ -85,16 +85,16 @@ class source_choice {
     bool can_testify{false};
     bool is_silent{false};
     bool lacks_changes{false};  ///< the node has seen changes that this replica lacks
-    standing told{};
-    census counted{};
-    attendance present{};
+    staleness_notice told{};
+    replica_summary counted{};
+    live_agents_digest present{};
     bool is_readable{true};
     instant returned_at{};
     instant trusted_from{};  ///< the earliest time at which the agent may read from this replica
 
-    [[nodiscard]] bool is_outdated() const { return lacks_changes || told.is_outdated; }
+    [[nodiscard]] bool is_stale() const { return lacks_changes || told.is_stale; }
     [[nodiscard]] auto merit() const {
-      return std::tuple{!is_outdated(), counted.agents_heard, counted.knows_master, is_own};
+      return std::tuple{!is_stale(), counted.agents_heard, counted.knows_master, is_own};
     }
   };
 

@@ -104,16 +104,16 @@ topic_update golden_whole_topic() {
 std::map<std::string, to_agent> golden_to_agent() {
   return {
       {"rejection", rejection{.reason = "r"}},
-      {"census_of_a_small_grid", census{.agents_heard = 3, .knows_services = true, .is_small = true}},
-      {"census_with_a_master", census{.agents_heard = 300, .knows_services = true, .knows_master = true}},
+      {"census_of_a_small_grid", replica_summary{.agents_heard = 3, .knows_services = true, .is_small = true}},
+      {"census_with_a_master", replica_summary{.agents_heard = 300, .knows_services = true, .knows_master = true}},
       {"grid_facts", grid_facts{.knows_master = true,
                                 .leader = "l",
                                 .peers = {"p", "q"},
                                 .tokens = {{.name = "n", .right = "read", .hash = "h"}},
                                 .arbiter_endpoints = {"u"}}},
       {"outline_update_whole",
-       outline_update{.is_whole = true, .changed = {{.name = "web", .tags = {"t"}, .is_claimed = true}}}},
-      {"outline_update_changes", outline_update{.removed = {"db"}}},
+       summary_update{.is_whole = true, .changed = {{.name = "web", .tags = {"t"}, .is_claimed = true}}}},
+      {"outline_update_changes", summary_update{.removed = {"db"}}},
       {"topic_update_whole", golden_whole_topic()},
       {"topic_update_changes", topic_update{.topic = std::string{everything},
                                             .removed = {{.service = "web", .key = "k"}},
@@ -125,21 +125,22 @@ std::map<std::string, to_agent> golden_to_agent() {
       {"http_answer_event", http_answer{.id = 7, .is_event = true, .body = "e"}}};
 }
 
-std::map<std::string, from_agent> golden_to_witness() {
+std::map<std::string, from_agent> golden_to_confirmer() {
   return {{"versioned_report", versioned_report{{.incarnation = 300, .counter = 2}, {.removed = {"i"}}}},
-          {"change_inquiries", change_inquiries{.dropped = {"d"}, .added = {"a"}}},
-          {"roll_call", roll_call{}}};
+          {"change_inquiries", change_machine_watches{.dropped = {"d"}, .added = {"a"}}},
+          {"roll_call", live_agents_request{}}};
 }
 
-std::map<std::string, to_agent> golden_from_witness() {
+std::map<std::string, to_agent> golden_from_confirmer() {
   const machine_version version{.incarnation = 300, .counter = 3};
-  return {{"attendance", attendance{.digest = 300, .is_cut_off = true}},
-          {"roll", roll{.heard = {"m", "n"}}},
-          {"stamped_update", stamped_update{{.topic = "w"}, {{"m", hearing::heard, version}, {"n", hearing::silent}}}},
-          {"testimony", testimony{{"m", hearing::absent}, {.is_whole = true}}}};
+  return {{"attendance", live_agents_digest{.digest = 300, .is_partitioned = true}},
+          {"roll", live_agents{.heard = {"m", "n"}}},
+          {"stamped_update",
+           stamped_update{{.topic = "w"}, {{"m", contact_state::heard, version}, {"n", contact_state::silent}}}},
+          {"testimony", machine_status{{"m", contact_state::absent}, {.is_whole = true}}}};
 }
 
-std::map<std::string, to_agent> golden_standing() { return {{"standing", standing{.is_outdated = true}}}; }
+std::map<std::string, to_agent> golden_staleness() { return {{"standing", staleness_notice{.is_stale = true}}}; }
 
 /// Most messages have no `==`. But no two have the same bytes, so a decoded one is right if it encodes to them again.
 template <typename Message>
@@ -174,33 +175,33 @@ TEST(agent_wire, each_message_to_an_agent_has_the_bytes_of_version_1_and_is_refu
   expect_golden_bytes<to_agent>("agents-1", golden_to_agent(), encode, decode_to_agent);
 }
 
-TEST(agent_wire, the_messages_of_witnesses_have_the_bytes_of_version_2) {
-  expect_golden_bytes<from_agent>("agents-2", golden_to_witness(), encode, decode_from_agent);
-  expect_golden_bytes<to_agent>("agents-2", golden_from_witness(), encode, decode_to_agent);
+TEST(agent_wire, the_messages_of_confirmers_have_the_bytes_of_version_2) {
+  expect_golden_bytes<from_agent>("agents-2", golden_to_confirmer(), encode, decode_from_agent);
+  expect_golden_bytes<to_agent>("agents-2", golden_from_confirmer(), encode, decode_to_agent);
 }
 
-TEST(agent_wire, a_standing_has_the_bytes_of_version_8_of_the_session) {
-  expect_golden_bytes<to_agent>("nodes-8", golden_standing(), encode, decode_to_agent);
+TEST(agent_wire, a_staleness_notice_has_the_bytes_of_version_8_of_the_session) {
+  expect_golden_bytes<to_agent>("nodes-8", golden_staleness(), encode, decode_to_agent);
 }
 
-TEST(agent_wire, the_hash_of_a_name_in_an_attendance_is_the_same_in_every_release) {
+TEST(agent_wire, the_hash_of_a_name_in_a_digest_is_the_same_in_every_release) {
   EXPECT_EQ(hash_of_name("node-1"), 0x7a49fc358300ae44U);
 }
 
-TEST(agent_wire, stored_knowledge_has_the_bytes_of_format_1) {
-  const stored_knowledge stored{.saved_at_ms = 300,
-                                .last_contact_ms = 2,
-                                .is_handed_over = true,
-                                .ttls = {{"c", 7}},
-                                .facts = grid_facts{.leader = "l"},
-                                .topics = {"w"},
-                                .content = {.stamps = {{"m", hearing::heard, {4, 5}}}}};
-  expect_golden_bytes<stored_knowledge>("agents-2", {{"stored_knowledge", stored}}, encode, decode_stored_knowledge);
+TEST(agent_wire, stored_snapshot_has_the_bytes_of_format_1) {
+  const stored_snapshot stored{.saved_at_ms = 300,
+                               .last_contact_ms = 2,
+                               .is_handed_over = true,
+                               .ttls = {{"c", 7}},
+                               .facts = grid_facts{.leader = "l"},
+                               .topics = {"w"},
+                               .content = {.stamps = {{"m", contact_state::heard, {4, 5}}}}};
+  expect_golden_bytes<stored_snapshot>("agents-2", {{"stored_knowledge", stored}}, encode, decode_stored_snapshot);
 }
 
 TEST(agent_wire, every_kind_of_message_and_every_golden_message_has_a_sample) {
-  EXPECT_EQ(count_kinds(golden_from_agent()) + count_kinds(golden_to_witness()), std::variant_size_v<from_agent>);
-  EXPECT_EQ(count_kinds(golden_to_agent()) + count_kinds(golden_from_witness()) + count_kinds(golden_standing()),
+  EXPECT_EQ(count_kinds(golden_from_agent()) + count_kinds(golden_to_confirmer()), std::variant_size_v<from_agent>);
+  EXPECT_EQ(count_kinds(golden_to_agent()) + count_kinds(golden_from_confirmer()) + count_kinds(golden_staleness()),
             std::variant_size_v<to_agent>);
   EXPECT_EQ(tests::golden("agents-1").size(), golden_from_agent().size() + golden_to_agent().size());
 }

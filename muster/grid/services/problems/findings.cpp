@@ -111,7 +111,7 @@ findings examine_replica(const replica_view& replica, own_address observer) {
   }
   if (!replica.trouble.empty()) add(kind::replica_in_trouble, "reports: " + replica.trouble);
   if (!replica.refusal.empty()) add(kind::replica_refused, "is refused by the master: " + replica.refusal);
-  if (!replica.dispute.empty()) add(kind::data_differs, "has conflicting data: " + replica.dispute);
+  if (!replica.conflict.empty()) add(kind::data_differs, "has conflicting data: " + replica.conflict);
   if (!replica.undecided_tail.empty()) {
     add(kind::changes_set_aside, fmt::format("had changes that the master lacks, and has moved them from its database "
                                              "to a file; on its machine, review them with `muster db diverged "

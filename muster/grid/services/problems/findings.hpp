@@ -27,7 +27,7 @@ struct replica_view {
   bool lacks_master{false};
   std::string trouble{};
   std::string refusal{};               ///< why the master refuses a replica of this name
-  std::string dispute{};               ///< describes a conflict with this replica's data or role, if any
+  std::string conflict{};              ///< describes a conflict with this replica's data or role, if any
   bool ignores_revocations{false};     ///< certificates have been revoked, but this replica is too old to reject them
   std::string undecided_tail{};        ///< a file of diverged changes that an operator has yet to apply or discard
   std::string last_master{};           ///< the last known master, used if `lacks_master`; may be empty

@@ -78,12 +78,12 @@ std::vector<event> problem_tracker::update(observed_state next, std::int64_t wal
         this->set_findings("service", after->value.name,
                            after->value.is_built_in() ? findings{} : examine_service_here(after->value));
       });
-  if (state_.move_trouble) update_move();
+  if (state_.migration_problem) update_move();
   return std::exchange(events_, {});
 }
 
 bool problem_tracker::is_unmoved(const std::string& node) const {
-  return state_.move_trouble && groups_of_node_.contains(node) && state_.grid.nodes.find(node) == nullptr;
+  return state_.migration_problem && groups_of_node_.contains(node) && state_.grid.nodes.find(node) == nullptr;
 }
 
 findings problem_tracker::examine_node_here(const std::string& name) const {
@@ -105,7 +105,7 @@ findings problem_tracker::examine_group_here(const catalog::replica_group& group
 
 findings problem_tracker::examine_service_here(const services::service& service) const {
   auto found = examine_service(service, state_.stored, state_.grid);
-  if (found.empty() || !state_.move_trouble) return found;
+  if (found.empty() || !state_.migration_problem) return found;
   for (const auto& instance : service.instances) {
     if (is_unmoved(instance.value.node)) return {};
   }
@@ -119,7 +119,7 @@ void problem_tracker::update_move() {
     const bool has_left = state_.grid.seen_nodes.find(node) != nullptr;
     unmoved.push_back(fmt::format("'{}'{}", node, has_left ? " (it has returned to IceGrid, or is down)" : ""));
   }
-  const auto& trouble = *state_.move_trouble;
+  const auto& trouble = *state_.migration_problem;
   auto text = fmt::format("these nodes have not moved from IceGrid: {}{}{}", fmt::join(unmoved, ", "),
                           trouble.empty() ? "" : "; ", trouble);
   if (unmoved.empty()) {

@@ -21,7 +21,7 @@ struct observed_state {
   services::view services{};
   agents::lost_agents lost_agents{};
   /// Set only during a migration from IceGrid; the string is empty if the migration has no problem.
-  std::optional<std::string> move_trouble{};
+  std::optional<std::string> migration_problem{};
 };
 
 /// Keeps the list of problems. Sans-IO, and owned by one strand.
