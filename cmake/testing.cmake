@@ -64,8 +64,8 @@ elseif(MUSTER_INSTRUMENTED)
   set(MUSTER_TEST_ENVIRONMENT ENVIRONMENT "RC_PARAMS=max_success=30")
 endif()
 
-# ./dev test gives ctest five slots for each processor, or three with a sanitizer. These are the values of a test's
-# property PROCESSORS.
+# ./dev test gives ctest five slots for each processor: eight for the default tests, and three with a sanitizer. These
+# are the values of a test's property PROCESSORS.
 set(MUSTER_SLOTS_WAITING 1)  # it mostly waits for timeouts and for other processes
 set(MUSTER_SLOTS_BUSY 2)     # it keeps a processor busy
 set(MUSTER_SLOTS_PARALLEL 4) # it keeps several processors busy

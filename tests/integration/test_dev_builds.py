@@ -70,7 +70,7 @@ class SecondTerminalTest(ProjectTest):
         self.dev("test", "release")
 
     def test_a_running_demonstration_blocks_no_build(self):
-        targets = "".join(f"add_custom_target({name})\n" for name in ("greeter", "installable", "muster_examples"))
+        targets = "".join(f"add_custom_target({name})\n" for name in ("greeter", "installable"))
         write_small_project(self.root, targets + "add_test(unit true)")
         (self.root / "build/release/bin").mkdir(parents=True)
         (self.root / "build/release/bin/muster").symlink_to(MUSTER)
@@ -101,6 +101,10 @@ class DefaultTestsTest(ProjectTest):
         self.assertEqual([line for line in dev.lines if "tests passed" in line],
                          ["50% tests passed, 1 tests failed out of 2"])
         self.assertIn("./dev test extended", dev.lines[-1])
+
+    def test_the_receptionists_tests_do_not_run_twice(self):
+        write_small_project(self.root, "add_test(receptionist.a true)\nadd_test(integration.sample true)\n")
+        self.assertEqual(re.findall(r"(\S+) \.+ +Passed", self.dev("test")), ["receptionist.a", "integration.sample"])
 
 
 class CompilerTest(ProjectTest):

@@ -39,7 +39,7 @@ run_cluster() { # run_cluster NODES PORT
   last_node=${names[-1]}
 
   [ -n "${MUSTER_BIN:-}" ] || setup build
-  programs muster_examples
+  programs muster
   data=$data/cluster
   lock_data
 

@@ -122,7 +122,7 @@ run_registry() { # run_registry REPLICAS PORT
   choose_actor_ports "$port"
 
   [ -n "${MUSTER_BIN:-}" ] || setup build run
-  programs
+  programs greeter installable # the README's program, and all that cpack and "cmake --install" need
   lock_data
 
   stop_all_on_exit

@@ -10,16 +10,16 @@ announce_greeter() {
 }
 
 # The greeter is finished first; see cmake/longest_first. The README's commands write to var.
-build_programs() { # build_programs [TARGET...]
+build_programs() { # build_programs TARGET...
   local on_progress=''
   configure release
   mkdir -p var
-  [ -x build/release/bin/muster ] || on_progress=announce_greeter
-  compile release greeter installable "$@"
+  [[ $1 != greeter || -x build/release/bin/muster ]] || on_progress=announce_greeter
+  compile release "$@"
 }
 
-# programs [TARGET...]: builds all that cpack and "cmake --install" need, the README's program and these targets, and
-# sets $muster to the path of the program muster. If MUSTER_BIN is set, builds nothing and takes muster from that folder.
+# programs TARGET...: builds these targets, and sets $muster to the path of the program muster. If MUSTER_BIN is set,
+# builds nothing and takes muster from that folder.
 programs() {
   local bin
   # These would lead the demonstration's programs to the user's real grid, or change their settings.
