@@ -111,6 +111,8 @@ if(TARGET muster)
     if(subject MATCHES "^(arm|debian_13|released_programs|stored_data_agents|subproject|systemd|upgrade_agents|without_ice)$")
       set(timeout_s 1800)
       set(cost 200)
+    elseif(subject MATCHES "^(agent_alone|backup|bootstrap|.*_addresses|links|receptionist|run|versions|wiped_first_server)$")
+      set(cost 150) # the longest of the default tests
     endif()
     muster_test_command(integration.${subject} NEEDS ${needs} COMMAND /usr/bin/python3 run_module.py ${name}
         PROPERTIES LABELS integration TIMEOUT ${timeout_s} COST ${cost} PROCESSORS ${slots}
