@@ -15,6 +15,8 @@ using muster::services::service;
 constexpr duration settling_time = std::chrono::seconds{8};
 /// The same, and a comparison of the lists of live agents.
 constexpr duration confirmation_time = std::chrono::seconds{14};
+/// The manual's limit for detecting a failed agent while a replica is starting.
+constexpr duration detection_time_at_start = std::chrono::seconds{11};
 constexpr duration spreading_time = std::chrono::milliseconds{200};
 /// Two writes of the slowest disk, and the wait for the source.
 constexpr duration answer_time_max = std::chrono::seconds{7};
@@ -239,6 +241,7 @@ checker::contact checker::contact_of(std::size_t agent, std::size_t replica) con
   if (self.known && !is_cut_towards[at_replica]) return is_cut_towards[at_agent] ? contact::unsettled : contact::heard;
   // A cut soon after the stop may have held the farewell back.
   const bool has_left = self.has_left && changed_at == self.changed_at;
+  if (!has_left && clock_.now() < *serves_since + detection_time_at_start) return contact::unsettled;
   return has_left || age > settling_time + options_.remove_after ? contact::removed : contact::lost;
 }
 

@@ -20,6 +20,10 @@ TEST(simulated_agents, do_not_show_an_agent_that_has_left_while_another_replica_
   EXPECT_EQ(run_seed(232, {}).violation, "");
 }
 
+TEST(simulated_agents, are_not_blamed_for_the_documented_delay_while_a_replica_starts) {
+  EXPECT_EQ(run_seed(260, {}).violation, "");
+}
+
 TEST(simulated_agents, report_the_promise_that_each_sabotage_breaks) {
   EXPECT_TRUE(is_found(sabotage::forgets_writes, "lost an answered edit"));
   EXPECT_TRUE(is_found(sabotage::drops_reports, "the mirror"));
