@@ -19,14 +19,13 @@ constexpr std::size_t windows_max = 16'384;
 
 bytes encode(const progress& value) {
   byte_writer out;
-  for (const std::uint64_t field : {value.credit_window, value.count, value.size_bytes, value.capacity})
-    out.size(field);
+  for (const std::uint64_t field : {value.window, value.count, value.size_bytes, value.capacity}) out.size(field);
   return std::move(out).take();
 }
 
 std::optional<progress> decode_progress(byte_view input) {
   byte_reader in{input};
-  const progress out{.credit_window = in.size(), .count = in.size(), .size_bytes = in.size(), .capacity = in.size()};
+  const progress out{.window = in.size(), .count = in.size(), .size_bytes = in.size(), .capacity = in.size()};
   return in.failed() ? std::nullopt : std::optional{out};
 }
 
@@ -54,7 +53,7 @@ std::optional<progress> credit_window::mark_last_message() noexcept {
 }
 
 void credit_window::handle_credit(const progress& credit) noexcept {
-  if (credit.credit_window != sent_.credit_window || credit.count <= handled_.count || credit.count > sent_.count ||
+  if (credit.window != sent_.window || credit.count <= handled_.count || credit.count > sent_.count ||
       credit.size_bytes > sent_.size_bytes) {
     return;
   }

@@ -19,8 +19,7 @@ namespace muster::links {
 /// How much a node has sent to one remote actor, for flow control. The node sends this as a *mark*, which follows the
 /// messages through the actor's mailbox. The other node then returns it as *credit*.
 struct progress {
-  std::uint64_t credit_window{
-      0};  ///< identifies the sender's flow control state, so that credit for an older one is ignored
+  std::uint64_t window{0};  ///< identifies the sender's flow control state, so that credit for an older one is ignored
   std::uint64_t count{0};
   std::uint64_t size_bytes{0};
   std::uint64_t capacity{0};  ///< set only in the reply: the capacity of the actor's mailbox, or 0 if it has none
@@ -45,7 +44,7 @@ class credit_window {
   /// The memory that a waiting message needs besides its content.
   static constexpr std::uint64_t overhead_bytes = 256;
 
-  explicit credit_window(std::uint64_t number) noexcept : sent_{.credit_window = number} {}
+  explicit credit_window(std::uint64_t number) noexcept : sent_{.window = number} {}
 
   [[nodiscard]] bool has_room() const noexcept {
     return sent_.count - handled_.count < window_ && sent_.size_bytes - handled_.size_bytes < bytes_max;

@@ -365,8 +365,8 @@ void node_actor::poll_core(context& self) {
   if (arbiter_) poll_arbitration(self);
   unsent_.clear();
   unpolled_bytes_ = 0;
-  state_->counts.registrations.store(core_->registrations().registration_count(), std::memory_order_relaxed);
-  state_->counts.own_registrations.store(core_->registrations().own_registration_count(), std::memory_order_relaxed);
+  state_->registration_count.store(core_->registrations().registration_count(), std::memory_order_relaxed);
+  state_->own_registration_count.store(core_->registrations().own_registration_count(), std::memory_order_relaxed);
   add_new_observers(self);
   report_dropped_frames(self);
   arm_timer(self);

@@ -67,8 +67,8 @@ std::string node::metrics() const {
   out.begin("guest_backlog_bytes", "The size of the guests' messages that wait on this member.")
       .sample({}, guests.backlog_bytes);
 
-  const std::size_t own = current->counts.own_registrations.load(std::memory_order_relaxed);
-  const std::size_t all = current->counts.registrations.load(std::memory_order_relaxed);
+  const std::size_t own = current->own_registration_count.load(std::memory_order_relaxed);
+  const std::size_t all = current->registration_count.load(std::memory_order_relaxed);
   out.begin("registrations", "The registrations that this node holds.")
       .sample(R"(origin="self")", own)
       .sample(R"(origin="others")", all - std::min(own, all));

@@ -9,8 +9,7 @@ namespace muster::cluster {
 namespace {
 
 /// An inbox whose actor records the kind of each message. That actor runs only in `actors.run()`.
-class node_inbox_test : public ::testing::Test {
- protected:
+struct node_inbox_test : ::testing::Test {
   static constexpr std::size_t bytes_max = 80'000;
   static constexpr std::size_t urgent_frame_bytes_max = 20'000;
 

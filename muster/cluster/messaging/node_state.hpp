@@ -72,11 +72,8 @@ struct node_state {
   /// The component that serves this member's guests. Null in the `node_state` of a guest or of a `gateway_actor`.
   std::shared_ptr<guests::gateway> gateway;
 
-  struct counters {
-    std::atomic<std::size_t> registrations{0};
-    std::atomic<std::size_t> own_registrations{0};
-  };
-  counters counts;
+  std::atomic<std::size_t> registration_count{0};
+  std::atomic<std::size_t> own_registration_count{0};
 
   /// Initialises the fields that are derived from the arguments.
   void configure(const actor_system& system, const options& settings, std::shared_ptr<const inbound_codecs> decoders);

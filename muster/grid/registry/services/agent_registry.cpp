@@ -31,7 +31,7 @@ void agent_registry::serve() {
   roster_.follow(effects.presence, *state, ports_.strand.now());
   ports_.publisher.set_lost_agents(roster_.lost());
   for (auto& wanted : effects.wakes) ports_.on_demand_starter.wake(std::move(wanted));
-  for (auto& [link, content] : effects.http_forwarder) {
+  for (auto& [link, content] : effects.forwarded) {
     auto* call = std::get_if<agents::http_call>(&content);
     call != nullptr ? begin_call(link, std::move(*call))
                     : cancel_calls(link, std::get<agents::http_cancel>(content).id);

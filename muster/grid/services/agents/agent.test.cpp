@@ -480,9 +480,9 @@ TEST_F(a_hub, rejects_a_session_that_does_not_begin_with_a_whole_report) {
 TEST_F(a_hub, ends_the_calls_and_the_presence_of_an_agent_that_sends_a_malformed_message) {
   connect();
   receive(http_call{.id = 7});
-  EXPECT_EQ(std::get<http_call>(last.http_forwarder.at(0).content).id, 7U);
+  EXPECT_EQ(std::get<http_call>(last.forwarded.at(0).content).id, 7U);
   happen(event_kind::data, {0xff});
-  EXPECT_EQ(std::get<http_cancel>(last.http_forwarder.at(0).content).id, 0U);
+  EXPECT_EQ(std::get<http_cancel>(last.forwarded.at(0).content).id, 0U);
   pass(directory::grace);
   EXPECT_EQ(status_of("web"), health::critical);
 }

@@ -87,10 +87,10 @@ result<void> hub::receive(const std::string& agent, session& from, byte_view con
                  },
                  [&](farewell&) { directory_.handle_farewell(agent); },
                  [&](http_call& call) {
-                   ready_.http_forwarder.push_back({link, std::move(call)});
+                   ready_.forwarded.push_back({link, std::move(call)});
                  },
                  [&](http_cancel& cancel) {
-                   ready_.http_forwarder.push_back({link, cancel});
+                   ready_.forwarded.push_back({link, cancel});
                  },
                  [&](services::wake_request& wanted) { ready_.wakes.push_back(std::move(wanted)); },
                  [&](auto& request) { feed_.handle(link, request); },
@@ -103,7 +103,7 @@ void hub::end_session(const std::string& agent, const session& ended, instant no
   directory_.handle_closed(agent, now);
   feed_.forget(ended.link);
   std::erase(newcomers_, ended.link);
-  ready_.http_forwarder.push_back({ended.link, http_cancel{}});
+  ready_.forwarded.push_back({ended.link, http_cancel{}});
 }
 
 hub::ready hub::poll_ready(const services::view& view, bool knows_services, const grid_facts& facts, instant now) {

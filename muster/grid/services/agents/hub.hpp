@@ -29,7 +29,7 @@ class hub {
   struct ready {
     std::vector<event> events;
     std::vector<outgoing> messages;
-    std::vector<forwarded_event> http_forwarder;
+    std::vector<forwarded_event> forwarded;
     std::vector<services::wake_request> wakes;
     std::vector<presence_change> presence;
   };
