@@ -88,7 +88,7 @@ class DefaultTestsTest(ProjectTest):
         write_small_project(self.root, "".join(f"add_test({name} true)\n" for name in [*names, "integration.arm"]))
         for words, expected in (([], names[:2]), (["extended"], names[2:]), (["release"], names),
                                 (["--filter", "sample"], names[::2])):
-            self.assertCountEqual(re.findall(r"#\d+: (\S+) \.+ +Passed", self.dev("test", *words)), expected)
+            self.assertCountEqual(re.findall(r"(\S+) \.+ +Passed", self.dev("test", *words)), expected)
 
     def test_the_receptionists_results_come_before_the_rest_is_built_and_one_summary_has_all(self):
         write_small_project(self.root, SLOW_STEP + "add_test(receptionist.a false)\nadd_test(integration.sample true)\n"
