@@ -81,15 +81,29 @@ class PromotionTest(TakeoverTest):
         self.assertEqual(self.listed(), [slave.name])
         self.assertIn("paused", self.etcd.get(KEY))
 
-    def test_a_switchover_to_a_failing_disk_does_not_leave_the_grid_without_a_master(self):
+
+class IdleFailingDiskTest(TakeoverTest):
+    def start_with_failing_slave(self):
         # The grid has no changes yet. A slave writes again a moment after each change, and exits if that write fails.
         replicas = {one.name: one.start(wait=False, env=with_bad_disk(one)) for one in self.add_replicas(PATIENT, "ab")}
         wait_until(lambda: len(self.listed()) == 2, "both replicas are in sync")
         master, slave = (replicas[name].wait_serving() for name in self.listed())
         slave.wait_log(f"the arbiter lists '{master.name}', '{slave.name}'")
         set_disk_fails(slave, True)
+        return master, slave
+
+    def test_a_switchover_to_a_failing_disk_does_not_leave_the_grid_without_a_master(self):
+        master, slave = self.start_with_failing_slave()
         wait_until(lambda: f"disk_failing {slave.name}" in self.problems("--replica", master.name), "the master knows")
         self.assertIn("repair its disk", self.muster("replicas", "promote", slave.name, status=1))
+        set_disk_fails(slave, False)
+        self.assertEqual(self.settle(), [master, slave])
+
+    def test_a_slave_does_not_exit_because_the_master_reports_its_failing_disk(self):
+        master, slave = self.start_with_failing_slave()
+        wait_until(lambda: any(one["kind"] == "disk_failing" and master.name in one["replicas"]
+                               for one in Api(slave).get("/problems")), "the slave has the master's report")
+        self.assertIn(f"disk_failing {slave.name}", self.problems("--replica", slave.name))
         set_disk_fails(slave, False)
         self.assertEqual(self.settle(), [master, slave])
 

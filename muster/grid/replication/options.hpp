@@ -18,7 +18,7 @@ namespace muster::replication {
 /// The operator's settings for one replica, and the limits of the protocol.
 struct options {
   std::string name;                      ///< unique among the replicas; not empty
-  replication::role role{role::master};  ///< the role at startup, unless the database has an `persisted_role`
+  replication::role role{role::master};  ///< the role at startup, unless the database has a `persisted_role`
   bytes endpoints;                       ///< how others reach this replica, encoded by the registry
   /// Turns encoded endpoints into text for log messages. The messages show endpoints because an old master and its
   /// successor may have the same name. If this function is not set, the messages omit the endpoints.
@@ -54,6 +54,9 @@ struct options {
   /// Returns whether a replica's release is too old to understand the `rejoin` message. The replica publishes its
   /// release along with its encoded endpoints. Optional.
   std::function<bool(byte_view endpoints)> cannot_rejoin{};
+  /// Returns whether two versions of a replica's encoded endpoints differ only in data that is not needed after a
+  /// restart. Such a change does not cause a write. Optional.
+  std::function<bool(byte_view before, byte_view after)> is_transient_change{};
   version_range versions{supported_versions};
   /// If set, an empty replica waits for a master or for `replica::handle_bootstrap`. Used only without an arbiter.
   bool can_bootstrap{false};

@@ -24,12 +24,23 @@ bool is_short_of_room(byte_view encoded) {
   return report && report->condition.disk.fault != node_protocol::disk_fault::none;
 }
 
+/// The problems are read only from the reports of active replicas. Storing them would make a replica write to its disk
+/// because another one has noticed that this disk fails.
+bool is_transient_change(byte_view encoded_before, byte_view encoded_after) {
+  auto before = decode_replica_report(encoded_before);
+  const auto after = decode_replica_report(encoded_after);
+  if (!before || !after) return false;
+  before->problems = after->problems;
+  return *before == *after;
+}
+
 }  // namespace
 
 void add_report_readers(replication::options& options) {
   options.format_endpoints = format_endpoints;
   options.is_short_of_room = is_short_of_room;
   options.cannot_rejoin = cannot_rejoin;
+  options.is_transient_change = is_transient_change;
 }
 
 void describe_replication(replica_report& report, const replication_driver& driver, const replica_directory& replicas,

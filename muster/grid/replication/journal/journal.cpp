@@ -30,11 +30,14 @@ void journal::advance_replicated(serial upto, instant now) {
 
 void journal::remember_replica(const replica_info& replica, instant now) {
   auto& replicas = meta_.known_replicas;
-  if (std::ranges::find(replicas, replica) != replicas.end()) return;
+  const auto known = std::ranges::find(replicas, replica.name, &replica_info::name);
+  if (known != replicas.end() && *known == replica) return;
+  const bool is_transient = known != replicas.end() && options_.is_transient_change &&
+                            options_.is_transient_change(known->endpoints, replica.endpoints);
   std::erase_if(replicas, [&](const replica_info& other) { return other.name == replica.name; });
   replicas.push_back(replica);
   if (replicas.size() > options_.known_replicas_max) replicas.erase(replicas.begin());
-  mark_dirty(now);
+  if (!is_transient) mark_dirty(now);
 }
 
 void journal::forget_replica(const replica_info& replica, instant now) {

@@ -42,7 +42,8 @@ class journal {
   /// Records that another replica also holds all changes up to `upto`. A lower value than before has no effect.
   void advance_replicated(serial upto, instant now);
   /// Appends `replica` to the known replicas if it is new or has new endpoints. The list is then stored immediately,
-  /// because the replica needs it after a restart and it rarely changes.
+  /// because the replica needs it after a restart. A transient change (`options::is_transient_change`) waits for the
+  /// next step.
   void remember_replica(const replica_info& replica, instant now);
   void forget_replica(const replica_info& replica, instant now);
   /// Records that a slave follows this master in its present term. A master that restarts as a slave removes its
