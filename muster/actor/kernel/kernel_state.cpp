@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "muster/actor/executor_figures.hpp"
+
 namespace muster::actor_kernel {
 
 kernel_state::kernel_state(options settings, actor_executor& runs_on)
