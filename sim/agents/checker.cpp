@@ -241,7 +241,6 @@ checker::contact checker::contact_of(std::size_t agent, std::size_t replica) con
   if (self.known && !is_cut_towards[at_replica]) return is_cut_towards[at_agent] ? contact::unsettled : contact::heard;
   // A cut soon after the stop may have held the farewell back.
   const bool has_left = self.has_left && changed_at == self.changed_at;
-  if (!has_left && clock_.now() < *serves_since + detection_time_at_start) return contact::unsettled;
   return has_left || age > settling_time + options_.remove_after ? contact::removed : contact::lost;
 }
 
@@ -253,7 +252,9 @@ checker::contact checker::contact_between(std::size_t reader, std::size_t owner)
     changed_at = std::max({changed_at, path.changed_at, network_.between(owner, replica).changed_at,
                            serves_since_[replica].value_or(instant{})});
     const bool is_out_of_reach = !serves_since_[replica] || path.is_cut_towards[at_agent];
-    if (is_out_of_reach && clock_.now() >= path.changed_at + settling_time) continue;
+    const bool is_starting = !serves_since_[replica] && network_.is_up(at_replica, replica);
+    const auto wait = is_starting ? detection_time_at_start : settling_time;
+    if (is_out_of_reach && clock_.now() >= path.changed_at + wait) continue;
     found.insert(contact_of(reader, replica) == contact::heard ? contact_of(owner, replica) : contact::unsettled);
   }
   if (found.size() > 1 && found.contains(contact::heard) && !found.contains(contact::unsettled)) {

@@ -50,6 +50,7 @@ class sessions {
   void set_cut(std::size_t agent, std::size_t replica, std::array<bool, 2> towards);
   void send(side from, link_id link, const bytes& content);
 
+  [[nodiscard]] bool is_up(side where, std::size_t index) const { return is_up_[where].at(index); }
   [[nodiscard]] const route& between(std::size_t agent, std::size_t replica) const {
     return routes_.at(agent * is_up_[at_replica].size() + replica);
   }
