@@ -18,11 +18,13 @@ void simulated_arbiter::call(const caller& from, arbiter::request request, const
   const duration back = delay();
   const bool is_answered =
       way != fault::unreachable && there + back < timeout && (way != fault::loses_answers || random_.chance(1, 2));
-  if (!is_answered) {
-    result<arbiter::record> outcome = fail(errc::outcome_unknown, "the arbiter does not answer");
-    if (defect_ == sabotage::stops_waiting_early && from.is_master && request.replacement) {
-      outcome = *request.replacement;
+  if (defect_ == sabotage::stops_waiting_early && way != fault::none && from.is_master) {
+    if (const auto next = replacement_in(request); next && next->slaves.size() < record()->slaves.size()) {
+      return clock_.after(back, [done, unwritten = *request.replacement] { done(unwritten); });
     }
+  }
+  if (!is_answered) {
+    const result<arbiter::record> outcome = fail(errc::outcome_unknown, "the arbiter does not answer");
     clock_.after(random_.chance(1, 2) ? timeout : timeout / 1000, [done, outcome] { done(outcome); });
   }
   if (way == fault::unreachable) return;
@@ -64,9 +66,14 @@ std::string simulated_arbiter::with_slaves(const std::string& value, const std::
   return to_text(content);
 }
 
+std::optional<replication::grid_record> simulated_arbiter::replacement_in(const arbiter::request& request) const {
+  if (!request.replacement || request.replacement->version != stored_.version || stored_.version.empty()) return {};
+  return replication::parse_grid_record(request.replacement->value).value();
+}
+
 bool simulated_arbiter::would_end_pause(const arbiter::request& request) const {
-  if (!request.replacement || request.replacement->version != stored_.version || stored_.version.empty()) return false;
-  return record()->is_paused && !replication::parse_grid_record(request.replacement->value).value().is_paused;
+  const auto next = replacement_in(request);
+  return next && record()->is_paused && !next->is_paused;
 }
 
 std::optional<replication::grid_record> simulated_arbiter::record() const {

@@ -50,6 +50,8 @@ class simulated_arbiter {
 
  private:
   [[nodiscard]] result<arbiter::record> apply(const caller& from, const arbiter::request& request);
+  /// What would replace the existing record if this request were applied now.
+  [[nodiscard]] std::optional<replication::grid_record> replacement_in(const arbiter::request& request) const;
   [[nodiscard]] std::string with_slaves(const std::string& value, const std::vector<std::string>& names) const;
 
   const sabotage defect_;

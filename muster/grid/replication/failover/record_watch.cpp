@@ -25,6 +25,7 @@ record_watch::news record_watch::handle_answer(const result<arbiter::record>& an
     return news::conflict;
   }
   if (!answer) return note_failure(answer.error());
+  MUSTER_INVARIANT(!is_writing_ || !answer->version.empty(), "a record exists after a successful write");
   const bool was_paused = is_paused_;
   if (answer->version.empty()) {
     set_record(std::nullopt);
