@@ -27,6 +27,8 @@ TEST(simulated_grid, drained_a_resumed_node_after_a_replicas_disk_had_hung) {
   EXPECT_EQ(run_seed(500, {}).violation, "");
 }
 
+TEST(simulated_grid, promoted_a_refused_slave_that_had_imported_data) { EXPECT_EQ(run_seed(1160, {}).violation, ""); }
+
 // Each search is a test of its own, because together they take minutes.
 
 TEST(simulated_grid, reports_a_grid_that_hides_terms) {

@@ -49,6 +49,11 @@ struct comparison {
   [[nodiscard]] bool is_successor() const noexcept {
     return relation == relation::successor && copy != copy_side::other;
   }
+  /// Whether a slave with the other history needs `--force` to become the master. Its forced term or import has given
+  /// up only the changes of earlier terms, because the operator may not have known of the others.
+  [[nodiscard]] bool blocks_promotion() const noexcept {
+    return shortfall != shortfall::none && (shortfall != shortfall::given_up || relation != relation::successor);
+  }
   [[nodiscard]] bool has_same_terms() const noexcept {
     return relation == relation::same || relation == relation::behind || relation == relation::ahead;
   }

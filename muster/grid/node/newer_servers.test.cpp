@@ -74,6 +74,14 @@ TEST_F(a_node_with_a_lost_change, tells_a_stale_slave_what_its_promotion_would_l
   EXPECT_FALSE(node->core.view().hears_only_stale());
 }
 
+TEST_F(a_node_with_a_lost_change, objects_to_the_promotion_of_a_slave_whose_import_the_grid_has_never_followed) {
+  meet("b", /*port=*/2, status_at(/*is_master=*/true, 12, {term_from(term_origin::promotion, 2, 10)}), {});
+  const auto imported = status_at(/*is_master=*/false, 11, {term_from(term_origin::decision, 2, 10)});
+  node->connect(/*port=*/1, imported, /*session_timeout=*/{}, found_by::configuration, "a");
+  ASSERT_THAT(node->sent<missing_changes>(node->link), testing::Not(IsEmpty()));
+  EXPECT_EQ(told().history.serial, 12U);
+}
+
 TEST_F(a_node_with_a_lost_change, does_not_stop_its_program_for_a_master_that_was_not_forced) {
   meet_successor(term_origin::promotion, {program_plan("t")});
   EXPECT_EQ(node->take_steps(), "install spawn");

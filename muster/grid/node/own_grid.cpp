@@ -222,7 +222,7 @@ std::set<std::string> own_grid::noted_servers() const {
 node_protocol::missing_changes own_grid::missing_changes(const replication::comparison& found, bool is_stale) const {
   using replication::shortfall;
   node_protocol::missing_changes out;
-  const bool lacks = found.shortfall != shortfall::none && found.shortfall != shortfall::given_up;
+  const bool lacks = found.blocks_promotion() && (is_stale || found.shortfall != shortfall::given_up);
   if (lacks || (found.relation == replication::relation::predecessor && !found.overrules)) out.history = history();
   if (!current_ || !current_->servers) return out;
   out.kept_servers = current_->servers->kept;

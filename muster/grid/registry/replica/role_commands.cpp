@@ -156,9 +156,7 @@ result<void> role_commands::check_against_nodes() const {
   for (const auto& node : state->nodes.missing_changes) {
     const auto& missing = *node.value;
     const auto found = compare(to_history(own.database, missing.history), own);
-    if (found.shortfall == replication::shortfall::none || found.shortfall == replication::shortfall::given_up) {
-      continue;
-    }
+    if (!found.blocks_promotion()) continue;
     confirmers.emplace(node.id());
     servers.insert(missing.changed_servers.begin(), missing.changed_servers.end());
     fork = std::min(fork, found.fork);
