@@ -78,6 +78,7 @@ TEST_F(a_node_with_a_lost_change, objects_to_the_promotion_of_a_slave_whose_impo
   meet("b", /*port=*/2, status_at(/*is_master=*/true, 12, {term_from(term_origin::promotion, 2, 10)}), {});
   const auto imported = status_at(/*is_master=*/false, 11, {term_from(term_origin::decision, 2, 10)});
   node->connect(/*port=*/1, imported, /*session_timeout=*/{}, found_by::configuration, "a");
+  node->receive(ping{imported.log_position});
   ASSERT_THAT(node->sent<missing_changes>(node->link), testing::Not(IsEmpty()));
   EXPECT_EQ(told().history.serial, 12U);
 }
@@ -179,6 +180,16 @@ TEST_F(a_node_with_a_lost_change, does_not_stop_a_program_for_an_old_master_that
   meet("a", /*port=*/3, old_master, {program_plan("s")});
   EXPECT_EQ(node->take_steps(), "install spawn");
   EXPECT_EQ(told().history.terms.back().number, 2U);
+}
+
+TEST_F(a_node_with_a_lost_change, does_not_stop_a_program_that_a_copy_had_deployed_at_a_lower_serial) {
+  const std::vector plans{program_plan("s"), program_plan("t")};
+  meet("a", /*port=*/3, status_at(/*is_master=*/true, 10, {term_from(term_origin::copy, 2, 10)}), plans);
+  lose_replica();
+  meet("c", /*port=*/4, status_at(/*is_master=*/true, 20), plans);
+  boot();
+  meet("b", /*port=*/2, status_at(/*is_master=*/false, 15), {program_plan("s")});
+  EXPECT_TRUE(node->core.find_server("t").has_value());
 }
 
 TEST_F(a_node_with_a_lost_change, does_not_stop_a_program_for_the_earlier_of_two_forced_masters) {

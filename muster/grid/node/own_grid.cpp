@@ -143,6 +143,13 @@ void own_grid::set_history(const node_protocol::replica_status& source, bool con
   auto& known = current_->history;
   const auto serial = source.terms.empty() ? 0 : source.log_position.serial;
   if (known.terms != source.terms || (concerns_servers && serial != stored_serial_)) file_.note_change();
+  if (known.terms != source.terms && current_->servers) {
+    // A serial after the fork means another change in the new history, which may have changed the server much later.
+    const auto fork = compare_with(source).fork.value();
+    for (auto& [id, changed_at] : current_->servers->changed_at) {
+      if (changed_at > fork) changed_at = std::max(changed_at, serial);
+    }
+  }
   known = {source.terms, serial};
 }
 
