@@ -230,7 +230,12 @@ class TwoAgentsLikeConsulTest(unittest.TestCase):
             status, body = response.status, response.read().decode()
         if target.startswith("agent/health/") and status != 404:
             return status, body if "format" in target else comparable_with_nodes(json.loads(body))
-        return comparable_with_nodes(json.loads(body)) if status == 200 else status
+        if status != 200:
+            return status
+        answer = json.loads(body)
+        if target.startswith("health/state/any"):  # Only Muster lists an instance without checks here, for Traefik.
+            answer = [check for check in answer if check["CheckID"] != f"muster:{check['ServiceID']}"]
+        return comparable_with_nodes(answer)
 
     def compare(self, pair, target):
         """Both systems spread a change in the background."""
