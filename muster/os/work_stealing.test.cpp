@@ -13,6 +13,7 @@
 #include <thread>
 #include <vector>
 
+#include "muster/actor/executor_figures.hpp"
 #include "muster/os/actor_pool.test.hpp"
 #include "muster/os/clock.hpp"
 #include "muster/os/next_slot.hpp"
