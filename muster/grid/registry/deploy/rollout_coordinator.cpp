@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <IceGrid/AdminTypes.h>
+
 #include "muster/base/ascii.hpp"
 #include "muster/grid/catalog/apply.hpp"
 #include "muster/grid/catalog/descriptor/difference.hpp"

@@ -1,5 +1,7 @@
 #include "muster/grid/registry/deploy/rollout_driver.hpp"
 
+#include <IceGrid/Descriptor.h>
+
 #include "muster/grid/registry/deploy/node_commands.hpp"
 #include "muster/grid/registry/deploy/server_steps.hpp"
 

@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 #include "muster/base/executor.hpp"
+#include "muster/grid/registry/replica/replication_driver.hpp"
 #include "muster/grid/registry/services/loopback_checks.hpp"
 #include "muster/grid/registry/state/audit_trail.hpp"
 #include "muster/grid/registry/state/published_state.hpp"
