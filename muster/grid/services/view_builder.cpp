@@ -1,6 +1,9 @@
 #include "muster/grid/services/view_builder.hpp"
 
 #include <vector>
+
+#include <IceGrid/Descriptor.h>
+
 #include "muster/grid/deployment/observation/map_difference.hpp"
 #include "muster/grid/services/idle.hpp"
 #include "muster/grid/services/kept_programs.hpp"
