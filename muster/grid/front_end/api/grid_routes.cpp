@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 #include <boost/json/parse.hpp>
 
+#include "muster/grid/front_end/api/application_json.hpp"
 #include "muster/grid/front_end/api/call.hpp"
 #include "muster/grid/registry/state/grid_problems.hpp"
 
