@@ -1,6 +1,6 @@
 #include "muster/grid/registry/deploy/rollout_driver.hpp"
 
-#include <IceGrid/Descriptor.h>
+#include <IceGrid/AdminTypes.h>
 
 #include "muster/grid/registry/deploy/node_commands.hpp"
 #include "muster/grid/registry/deploy/server_steps.hpp"

@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "muster/grid/replication/checks/emptiness_check.hpp"
 #include "muster/grid/replication/checks/history_checks.hpp"
 #include "muster/grid/replication/checks/strangers.hpp"
 #include "muster/grid/replication/test_cluster.hpp"
