@@ -247,16 +247,21 @@ checker::contact checker::contact_of(std::size_t agent, std::size_t replica) con
 checker::contact checker::contact_between(std::size_t reader, std::size_t owner) const {
   std::set<contact> found;
   instant changed_at{};
+  instant lost_at{};
+  bool has_starting_replica = false;
   for (std::size_t replica = 0; replica < options_.replicas; ++replica) {
     const auto& path = network_.between(reader, replica);
     changed_at = std::max({changed_at, path.changed_at, network_.between(owner, replica).changed_at,
                            serves_since_[replica].value_or(instant{})});
     const bool is_out_of_reach = !serves_since_[replica] || path.is_cut_towards[at_agent];
-    const bool is_starting = !serves_since_[replica] && network_.is_up(at_replica, replica);
-    const auto wait = is_starting ? detection_time_at_start : settling_time;
-    if (is_out_of_reach && clock_.now() >= path.changed_at + wait) continue;
+    has_starting_replica |= !serves_since_[replica] && network_.is_up(at_replica, replica);
+    if (is_out_of_reach && clock_.now() >= path.changed_at + settling_time) continue;
+    lost_at = std::max(lost_at, network_.between(owner, replica).changed_at);
     found.insert(contact_of(reader, replica) == contact::heard ? contact_of(owner, replica) : contact::unsettled);
   }
+  // "The failure is detected after about 5 s, or up to 6 s later while a replica is starting."
+  const bool may_be_undetected = has_starting_replica && clock_.now() < lost_at + detection_time_at_start;
+  if (may_be_undetected && found == std::set{contact::lost}) return contact::unsettled;
   if (found.size() > 1 && found.contains(contact::heard) && !found.contains(contact::unsettled)) {
     return !options_.is_mixed && clock_.now() >= changed_at + confirmation_time ? contact::heard : contact::unsettled;
   }
