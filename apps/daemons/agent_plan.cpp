@@ -11,6 +11,7 @@
 #include "muster/base/ascii.hpp"
 #include "muster/config/endpoint_text.hpp"
 #include "muster/config/ip_network.hpp"
+#include "muster/config/number_text.hpp"
 #include "muster/grid/catalog/registration.hpp"
 #include "muster/grid/daemon/certificates.hpp"
 #include "muster/grid/daemon/settings/common_settings.hpp"
@@ -178,8 +179,6 @@ result<void> plan_addresses(agent_plan& plan) {
   options.bind = to_text(*own);
   options.client = to_text(*client);
   if (auto advertised = plan_advertised_address(plan); !advertised) return advertised;
-  const agent_plan::server_address self{options.bind, ice_client_port};
-  if (options.is_server && std::ranges::count(plan.servers, self) == 0) plan.servers.push_back(self);
   plan.is_beyond_loopback = !is_on_loopback(options.bind) || !is_on_loopback(options.client) ||
                             !std::ranges::all_of(plan.servers, is_on_loopback, &agent_plan::server_address::host);
   return check_reach(plan);
@@ -237,9 +236,20 @@ result<std::string> default_data_folder() {
               "HOME is not set to an absolute path, so there is no default data directory; give --data");
 }
 
+std::string_view transport_of(const agent_plan& plan) { return plan.options.tls.empty() ? "tcp" : "ssl"; }
+
 std::string ice_endpoint_of(const agent_plan& plan, const std::string& host, std::uint16_t port) {
-  return fmt::format("{} -h {} -p {}", plan.options.tls.empty() ? "tcp" : "ssl",
-                     host.find(':') == host.npos ? host : '"' + host + '"', port);
+  return fmt::format("{} -h {} -p {}", transport_of(plan), host.find(':') == host.npos ? host : '"' + host + '"', port);
+}
+
+/// The address at which a server agent finds its own replica. The user may have `given` it another port.
+agent_plan::server_address own_server_address(const agent_plan& plan, const config::property_map& given) {
+  const auto endpoints = config::parse_endpoints(config::value_of(given, "IceGrid.Registry.Client.Endpoints"));
+  for (const auto& endpoint : endpoints.value_or(std::vector<config::endpoint_text>{})) {
+    const auto port = config::parse_integer(endpoint.port);
+    if (port && endpoint.transport == transport_of(plan)) return {plan.options.bind, static_cast<std::uint16_t>(*port)};
+  }
+  return {plan.options.bind, ice_client_port};
 }
 
 /// Makes the registry's server endpoints, where adapters register, accept only certificates with the role `server` or
@@ -375,8 +385,11 @@ config::property_map properties_of(const agent_plan& plan, const config::propert
   const auto& options = plan.options;
   auto instance = config::value_of(given, "IceGrid.InstanceName");
   if (instance.empty()) instance = config::default_instance_name;
+  auto servers = plan.servers;
+  const auto self = own_server_address(plan, given);
+  if (options.is_server && std::ranges::count(servers, self) == 0) servers.push_back(self);
   auto locator = instance + "/Locator";
-  for (const auto& [host, port] : plan.servers) locator += ':' + ice_endpoint_of(plan, host, port);
+  for (const auto& [host, port] : servers) locator += ':' + ice_endpoint_of(plan, host, port);
   config::property_map out{
       {"Ice.Default.Locator", locator},
       {"IceGrid.InstanceName", instance},

@@ -21,8 +21,8 @@ struct agent_plan {
     friend bool operator==(const server_address&, const server_address&) = default;
   };
 
-  config::agent_options options{};  ///< `name`, `bind` and `client` are set, and paths are absolute
-  std::vector<server_address> servers{};
+  config::agent_options options{};        ///< `name`, `bind` and `client` are set, and paths are absolute
+  std::vector<server_address> servers{};  ///< from --join
   bool is_beyond_loopback{false};
   bool may_run_programs{true};  ///< false if the certificate forbids programs
   bool starts_as_master{false};

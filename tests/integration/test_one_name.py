@@ -44,6 +44,12 @@ class AgentsTest(HostsTest):
         for server in servers[1:]:
             self.assertIn("already bootstrapped", server.muster("bootstrap", "--force", status=1))
 
+    def test_bootstrap_does_not_wait_for_port_4061_of_servers_that_have_another_port(self):
+        servers = [self.add_agent(name, "--server", "--IceGrid.Registry.Client.Endpoints=tcp -p 14060:ssl -p 14061",
+                                  join=f"{ALL_SERVERS}:14061") for name in "ab"]
+        self.publish(servers)
+        self.bootstrap(*servers)
+
     def test_bootstrap_names_the_address_of_a_server_that_is_down(self):
         a, b, c = self.add_servers("abc")
         self.start(a, b)

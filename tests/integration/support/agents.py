@@ -55,7 +55,7 @@ class AgentProcess(Member):
         settings = {"Muster.Agent.Http.Endpoint": self.address,
                     "Muster.Agent.Dns.Endpoint": f"127.0.0.1:{self.dns_port}"}
         if self.is_server:
-            # A server would add itself to the locator with the fixed port.
+            # A server of 0.8.0 or earlier would add itself to the locator with port 4061.
             endpoints = (self.endpoint(server.client_port) for server in dict.fromkeys([*self.servers, self]))
             settings |= {"Ice.Default.Locator": "IceGrid/Locator:" + ":".join(endpoints),
                          "IceGrid.Registry.Client.Endpoints": self.endpoint(self.client_port),
