@@ -16,7 +16,7 @@ from pathlib import Path
 FILE_COUNT = 8
 FILE_BYTES = 31 << 20  # together just below the default of Muster.Registry.EventLogSizeMax
 ROUNDS = 21
-PATIENCE_S = 60
+WAIT_MAX_S = 60
 
 
 def fill_log(database: Path) -> None:
@@ -41,7 +41,7 @@ def replica(program: str, database: Path) -> Iterator[list[str]]:
                f"--Muster.Registry.FirstTokenFile={database}/admin-token"]
     with subprocess.Popen(command, stdin=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
         try:
-            deadline = time.monotonic() + PATIENCE_S
+            deadline = time.monotonic() + WAIT_MAX_S
             while subprocess.run([program, "status", "--agent", address], capture_output=True).returncode != 0:
                 if process.poll() is not None or time.monotonic() > deadline:
                     raise RuntimeError(f"this replica does not start: {command}")

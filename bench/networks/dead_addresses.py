@@ -13,7 +13,7 @@ import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
-PATIENCE_S = 60
+WAIT_MAX_S = 60
 LOCATOR = "IceGrid/Locator" + "".join(f":tcp -h 10.64.0.{number} -p 4061" for number in (1, 2, 3))
 ETCD = "http://10.64.0.254:2379"
 Timings = Iterator[tuple[str, float]]
@@ -67,7 +67,7 @@ def time_of(action: Callable[[], object], event: str, *hosts: Host, times: int =
     wanted, start = sum(host.count(event) for host in hosts) + times, time.monotonic()
     action()
     while sum(host.count(event) for host in hosts) < wanted:
-        if time.monotonic() > start + PATIENCE_S:
+        if time.monotonic() > start + WAIT_MAX_S:
             raise RuntimeError(f"timed out waiting for {event}")
         time.sleep(0.005)
     return time.monotonic() - start

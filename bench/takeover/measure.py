@@ -20,7 +20,7 @@ from pathlib import Path
 from signal import SIGCONT, SIGKILL, SIGSTOP, SIGTERM, Signals
 from typing import Any
 
-PATIENCE_S = 60
+WAIT_MAX_S = 60
 WRITE_INTERVAL_S = 0.03
 SERVICES = 100
 
@@ -34,7 +34,7 @@ def free_ports() -> Iterator[int]:
 
 
 def wait_until(condition: Callable[[], object], expectation: str) -> None:
-    deadline = time.monotonic() + PATIENCE_S
+    deadline = time.monotonic() + WAIT_MAX_S
     while not condition():
         if time.monotonic() > deadline:
             raise RuntimeError(f"timed out waiting until {expectation}")
@@ -56,7 +56,7 @@ class Server:
 
     def call(self, method: str, target: str, body: object = None) -> Any:
         """Returns the answer, or None if the call fails."""
-        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=PATIENCE_S)
+        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=WAIT_MAX_S)
         with contextlib.closing(connection), contextlib.suppress(OSError, http.client.HTTPException):
             connection.request(method, target, json.dumps(body) if body else None)
             response = connection.getresponse()
@@ -142,7 +142,7 @@ class Grid:
         if signal == SIGSTOP:
             master.process.send_signal(SIGCONT)
         else:
-            master.process.wait(PATIENCE_S)
+            master.process.wait(WAIT_MAX_S)
             master.start()
         return 1000 * elapsed_s
 

@@ -14,7 +14,7 @@ import unittest
 from pathlib import Path
 
 SOURCES = Path(__file__).resolve().parents[2]
-PATIENCE_S = 60
+WAIT_MAX_S = 60
 
 
 def sample(page="receptionist", number=1):
@@ -22,12 +22,12 @@ def sample(page="receptionist", number=1):
 
 
 def run(*command):
-    return subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+    return subprocess.run(command, capture_output=True, text=True, timeout=WAIT_MAX_S, check=False)
 
 
 def wait_until_it_handles(process, number):
     """A node handles signals only inside `run`, and its actors may print before that."""
-    deadline = time.monotonic() + PATIENCE_S
+    deadline = time.monotonic() + WAIT_MAX_S
     status = Path(f"/proc/{process.pid}/status")
     while not int(re.search(r"SigCgt:\s*(\w+)", status.read_text())[1], 16) & (1 << (number - 1)):
         if time.monotonic() > deadline:
@@ -62,13 +62,13 @@ class SamplesTest(unittest.TestCase):
                     if "node.run()" in source:
                         wait_until_it_handles(process, signal.SIGTERM)
                         process.terminate()
-                    self.assertEqual(process.wait(PATIENCE_S), 0)
+                    self.assertEqual(process.wait(WAIT_MAX_S), 0)
 
     def test_the_first_program_runs_without_arguments_until_sigint_or_sigterm(self):
         for number in (signal.SIGINT, signal.SIGTERM):
             process, _ = self.start_greeter()
             process.send_signal(number)
-            self.assertEqual(process.communicate(timeout=PATIENCE_S), ("", ""))
+            self.assertEqual(process.communicate(timeout=WAIT_MAX_S), ("", ""))
             self.assertEqual(process.returncode, 0)
 
     def test_the_guest_calls_the_first_program(self):
@@ -80,7 +80,7 @@ class SamplesTest(unittest.TestCase):
         closed.bind(("127.0.0.1", 0))
         options = ["--guest", "--seed", f"127.0.0.1:{closed.getsockname()[1]}"]
         for process in [self.start(sample("clusters", number), *options) for number in (1, 2)]:
-            self.assertRegex(process.communicate(timeout=PATIENCE_S)[1], "(?m)^error: .*no seed admits this guest")
+            self.assertRegex(process.communicate(timeout=WAIT_MAX_S)[1], "(?m)^error: .*no seed admits this guest")
             self.assertEqual(process.returncode, 1)
 
     def test_a_first_program_prints_one_line_instead_of_aborting_as_a_guest(self):
@@ -103,7 +103,7 @@ class SamplesTest(unittest.TestCase):
             if is_printer_killed:
                 printer.kill()
                 printer.wait()
-            errors = job.communicate("last\n", timeout=PATIENCE_S)[1]
+            errors = job.communicate("last\n", timeout=WAIT_MAX_S)[1]
             self.assertEqual(printer.stdout.readline(), "" if is_printer_killed else "last\n")
             self.assertEqual(job.returncode, int(is_printer_killed), errors)
             self.assertEqual("error: not all messages were delivered" in errors, is_printer_killed)
@@ -139,7 +139,7 @@ class SamplesTest(unittest.TestCase):
         _, seed = self.start_greeter("--name", "anna")
         old, address = self.start_greeter("--name", "bert", "--seed", seed)
         self.start_greeter("--name", "bert", "--seed", seed, "--seed", address)
-        self.assertIn("error: the node has had to leave", old.communicate(timeout=PATIENCE_S)[1])
+        self.assertIn("error: the node has had to leave", old.communicate(timeout=WAIT_MAX_S)[1])
         self.assertEqual(old.returncode, 1)
 
 

@@ -9,7 +9,7 @@ import Ice
 import IceMX
 from support.certificates import Authority
 from support.descriptors import server
-from support.grid import PATIENCE_S, wait_until
+from support.grid import WAIT_MAX_S, wait_until
 from support.ice_client import IceGrid, communicator
 from support.node_test import NodeTest, State
 from test_glacier2 import ADMIN_SESSIONS, Glacier2, Router
@@ -37,7 +37,7 @@ class LogFollower(Ice.RemoteLogger):
         pass
 
     def log(self, message: Ice.LogMessage, _: Ice.Current) -> None:
-        self.is_unblocked.wait(PATIENCE_S)
+        self.is_unblocked.wait(WAIT_MAX_S)
         self.messages.put(message.message)
 
 
@@ -60,7 +60,7 @@ class FacetTest(NodeTest):
             for number in range(10):
                 properties(target).setProperties({f"Number{number}": "set"})
             for number in range(10):
-                self.assertIn(f"Number{number}", follower.messages.get(timeout=PATIENCE_S))
+                self.assertIn(f"Number{number}", follower.messages.get(timeout=WAIT_MAX_S))
 
 
 class AdminObjectTest(FacetTest):

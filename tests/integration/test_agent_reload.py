@@ -16,7 +16,7 @@ from pathlib import Path
 
 import test_agent
 from support.damage import change_envelope, checksum
-from support.grid import MUSTER, PATIENCE_S, wait_until
+from support.grid import MUSTER, WAIT_MAX_S, wait_until
 from support.ports import free_port
 from support.services import wait_equal
 
@@ -29,7 +29,7 @@ def answer_count(reply):
 
 class ReloadTest(test_agent.GridTest):
     def connect(self, agent):
-        connection = http.client.HTTPConnection("127.0.0.1", agent.http_port, PATIENCE_S)
+        connection = http.client.HTTPConnection("127.0.0.1", agent.http_port, WAIT_MAX_S)
         return self.enterContext(contextlib.closing(connection))
 
     def assert_served_during(self, action, requests):
@@ -58,8 +58,8 @@ class ReloadTest(test_agent.GridTest):
     def requests_at(self, agent):
         reader, writer, operator = (self.connect(agent) for _ in range(3))
         datagrams = self.enterContext(socket.socket(socket.AF_INET, socket.SOCK_DGRAM))
-        datagrams.settimeout(PATIENCE_S)
-        stream = self.enterContext(socket.create_connection(("127.0.0.1", agent.dns_port), PATIENCE_S))
+        datagrams.settimeout(WAIT_MAX_S)
+        stream = self.enterContext(socket.create_connection(("127.0.0.1", agent.dns_port), WAIT_MAX_S))
 
         def resolve():
             datagrams.sendto(DNS_QUERY, ("127.0.0.1", agent.dns_port))

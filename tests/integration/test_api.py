@@ -8,7 +8,7 @@ import unittest
 from support import objects
 from support.api import OPERATIONS, Api, events, login, resolve
 from support.descriptors import XML, group, member, server
-from support.grid import PATIENCE_S, wait_until
+from support.grid import WAIT_MAX_S, wait_until
 from support.operator_test import OperatorTest
 
 SYNC = "/applications/sync"
@@ -129,7 +129,7 @@ class ApiTest(OperatorTest):
         resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
         streams = []
         for _ in range(10000):
-            streams.append(self.enterContext(socket.create_connection(("127.0.0.1", self.api.port), PATIENCE_S)))
+            streams.append(self.enterContext(socket.create_connection(("127.0.0.1", self.api.port), WAIT_MAX_S)))
             streams[-1].sendall(f"GET /api/v1/stream HTTP/1.1\r\nAuthorization: {login()}\r\n\r\n".encode())
             if len(streams) % 500 == 0:
                 streams[-1].recv(1)  # keeps the kernel's queue of new connections short

@@ -10,7 +10,7 @@ from support.api import OPERATIONS, Api, events, login
 from support.certificates import Authority
 from support.commands import muster, run
 from support.descriptors import XML, script
-from support.grid import PATIENCE_S, wait_until
+from support.grid import WAIT_MAX_S, wait_until
 from support.ice_client import communicator
 from support.operator_test import OperatorTest
 
@@ -176,7 +176,7 @@ class AccessTest(OperatorTest):
         authority.issue("localhost", days=100)
         self.master.wait_log("event=tls_files_renewed")
         context = ssl.create_default_context(cafile=authority.path("ca.pem"))
-        with contextlib.closing(http.client.HTTPSConnection("localhost", self.master.http_port, timeout=PATIENCE_S,
+        with contextlib.closing(http.client.HTTPSConnection("localhost", self.master.http_port, timeout=WAIT_MAX_S,
                                                             context=context)) as connection:
             connection.request("GET", "/health")
             self.assertIn("the certificate has expired", connection.getresponse().read().decode())

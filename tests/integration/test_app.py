@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from support.certificates import Authority
-from support.grid import INSTANCE, MUSTER, PATIENCE_S
+from support.grid import INSTANCE, MUSTER, WAIT_MAX_S
 from support.ice_client import IceGrid
 from support.nodes import NodeGrid
 
@@ -48,7 +48,7 @@ class AppTest(unittest.TestCase):
     def app(self, *arguments: str, status: int = 0) -> subprocess.CompletedProcess[str]:
         locator = ["--locator", self.grid.locator] if self.grid.replicas else []
         result = subprocess.run([MUSTER, "app", *arguments, *locator], cwd=self.grid.directory, capture_output=True,
-                                encoding="utf-8", timeout=PATIENCE_S, check=False)
+                                encoding="utf-8", timeout=WAIT_MAX_S, check=False)
         self.assertEqual(result.returncode, status, result.stdout + result.stderr)
         return result
 

@@ -7,7 +7,7 @@ import unittest
 from support.arbiter_test import MISSING, PortTests
 from support.arbiters import Etcd, write_file
 from support.certificates import Authority
-from support.grid import PATIENCE_S, wait_until
+from support.grid import WAIT_MAX_S, wait_until
 from support.ports import free_port
 
 
@@ -18,7 +18,7 @@ class ThreeMembers(PortTests, unittest.TestCase):
 
     def listen(self):
         listener = self.enterContext(socket.create_server(("127.0.0.1", 0)))
-        listener.settimeout(PATIENCE_S)
+        listener.settimeout(WAIT_MAX_S)
         return listener, f"http://127.0.0.1:{listener.getsockname()[1]}"
 
     def serve_once(self, respond):

@@ -12,7 +12,7 @@ from support import objects
 from support.commands import muster, run
 from support.environment import preloading
 from support.bootstrapped_grid import BootstrappedGridTest
-from support.grid import MUSTER, PATIENCE_S, Grid, wait_until
+from support.grid import MUSTER, WAIT_MAX_S, Grid, wait_until
 from support.nodes import is_alive
 from support.stored import RELEASES, load_dump
 
@@ -63,7 +63,7 @@ class AgentsTest(BootstrappedGridTest):
         self.addCleanup(restore.kill)
         wait_until(lambda: self.slave.api().get("/status")["rollouts"], "the restore rolls")
         self.first_server.kill()
-        self.assertIn("the restore is incomplete", restore.communicate(timeout=PATIENCE_S)[0])
+        self.assertIn("the restore is incomplete", restore.communicate(timeout=WAIT_MAX_S)[0])
         self.assertEqual(restore.returncode, 1)
         self.slave.muster("replicas", "promote", "b", "--force")
         self.backup("restore", "--force")

@@ -10,7 +10,7 @@ from pathlib import Path
 from support.agents import AgentGrid
 from support.commands import muster, run
 from support.equal_servers import EqualServersTest, replicas_at
-from support.grid import MUSTER, PATIENCE_S, wait_until
+from support.grid import MUSTER, WAIT_MAX_S, wait_until
 from support.nodes import is_alive
 
 
@@ -44,7 +44,7 @@ class BootstrapTest(EqualServersTest):
     def test_a_waiting_server_does_not_block_systemctl_start(self):
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
             systemd.bind(str(self.folder / "notify"))
-            systemd.settimeout(PATIENCE_S)
+            systemd.settimeout(WAIT_MAX_S)
             self.a.start(wait=False, env={"NOTIFY_SOCKET": systemd.getsockname()})
             self.assertIn(b"READY=1", systemd.recv(4096))
             self.assertIn(b"STATUS=waiting: ", systemd.recv(4096))

@@ -7,7 +7,7 @@ import unittest
 from support.bad_network import BadNetwork
 from support.certificates import Authority
 from support.commands import muster
-from support.grid import MUSTER, PATIENCE_S, wait_until
+from support.grid import MUSTER, WAIT_MAX_S, wait_until
 from support.receptionists import UNSUSPECTING, Cluster, members_of
 
 LASER = "B/user/laser\tmuster.echo\tup\n"
@@ -26,7 +26,7 @@ def start_unnamed(cluster, seed, certificate):
 
 def script(text, *options):
     return subprocess.run([MUSTER, "receptionist", *options], input=text, capture_output=True, text=True,
-                          timeout=PATIENCE_S, check=False)
+                          timeout=WAIT_MAX_S, check=False)
 
 
 class OnlySeedTest(unittest.TestCase):

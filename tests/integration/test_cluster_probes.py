@@ -6,7 +6,7 @@ import unittest
 import Ice
 
 from support.certificates import Authority
-from support.grid import PATIENCE_S
+from support.grid import WAIT_MAX_S
 from support.ice_client import communicator
 from support.members import PATIENT, Member, once_each
 from support.receptionists import Cluster
@@ -34,7 +34,7 @@ class ProbeTest(unittest.TestCase):
 
     def connect(self, properties):
         client = self.enterContext(communicator(Ice__RetryIntervals=-1, **properties))
-        return client.stringToProxy(f"node:{self.members[0].endpoint}").ice_invocationTimeout(int(PATIENCE_S * 1000))
+        return client.stringToProxy(f"node:{self.members[0].endpoint}").ice_invocationTimeout(int(WAIT_MAX_S * 1000))
 
     def test_ice_ping_and_the_other_operations_of_every_object_are_answered(self):
         for node in (self.node, self.node.ice_encodingVersion(Ice.Encoding_1_0), self.node.ice_compress(True)):

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import test_agent
 from support.certificates import CompanyCA, properties_for
-from support.grid import MUSTER, PATIENCE_S, wait_until
+from support.grid import MUSTER, WAIT_MAX_S, wait_until
 from support.ports import free_port
 from support.program import Program
 
@@ -49,7 +49,7 @@ class CompanyCATest(test_agent.AgentTest):
         context.check_hostname, context.verify_flags = False, ssl.VERIFY_DEFAULT
         if directory:
             context.load_cert_chain(directory / "cert.pem", directory / "key.pem")
-        with socket.create_connection(("127.0.0.1", server.server_port), PATIENCE_S) as plain:
+        with socket.create_connection(("127.0.0.1", server.server_port), WAIT_MAX_S) as plain:
             with context.wrap_socket(plain) as connection:
                 try:
                     return connection.recv(4) == b"IceP"

@@ -10,7 +10,7 @@ import unittest
 
 import Ice
 from support.certificates import Authority
-from support.grid import INSTANCE, MUSTER, PATIENCE_S, Grid, wait_until
+from support.grid import INSTANCE, MUSTER, WAIT_MAX_S, Grid, wait_until
 from support.ice_client import IceGrid, communicator
 from support.objects import wait_active_slaves
 from support.ports import free_port
@@ -21,7 +21,7 @@ STOCK_REGISTRY = "icegridregistry"
 def run(*arguments, program=(MUSTER, "registry"), cwd=None):
     """Runs the program, and waits until it exits."""
     environment = {name: value for name, value in os.environ.items() if name != "ICE_CONFIG"}
-    return subprocess.run([*program, *arguments], capture_output=True, text=True, timeout=PATIENCE_S, check=False,
+    return subprocess.run([*program, *arguments], capture_output=True, text=True, timeout=WAIT_MAX_S, check=False,
                           cwd=cwd, env=environment)
 
 
@@ -178,7 +178,7 @@ class BadValuesTest(DirectoryTest):
         for verb, arguments in (("registry", self.settings(**tls)),
                                 ("ping", [*ping_options, *(f"--{name}={value}" for name, value in tls.items())])):
             # A process in a new session has no terminal.
-            result = subprocess.run([MUSTER, verb, *arguments], capture_output=True, text=True, timeout=PATIENCE_S,
+            result = subprocess.run([MUSTER, verb, *arguments], capture_output=True, text=True, timeout=WAIT_MAX_S,
                                     check=False, start_new_session=True, stdin=subprocess.DEVNULL)
             self.assert_refused(result, f"IceSSL.KeyFile={encrypted_key}", "IceSSL.Password is not set; set it to")
         self.assertFalse(os.path.exists(self.path("db")), "the database was opened too early")
@@ -371,7 +371,7 @@ class CommandLineTest(DirectoryTest):
     def test_a_daemon_started_without_standard_streams_serves_and_ends(self):
         pid_file = self.path("pid")
         command = [MUSTER, "registry", "--daemon", "--pidfile", pid_file, *self.settings(Ice__LogFile=self.path("log"))]
-        result = subprocess.run(["sh", "-c", 'exec "$@" <&- >&- 2>&-', "sh", *command], timeout=PATIENCE_S, check=False)
+        result = subprocess.run(["sh", "-c", 'exec "$@" <&- >&- 2>&-', "sh", *command], timeout=WAIT_MAX_S, check=False)
         self.assertEqual(result.returncode, 0)
         with open(pid_file, encoding="utf-8") as file:
             os.kill(int(file.read()), signal.SIGTERM)
@@ -433,7 +433,7 @@ class ExitStatusTest(DirectoryTest):
                                        (["registry", "--list-properties"], ">/dev/full"), (["--help"], ">&-")):
             with self.subTest(f"{arguments} {redirection}"):
                 result = subprocess.run(["sh", "-c", f'exec "$@" {redirection}', "sh", MUSTER, *arguments],
-                                        capture_output=True, timeout=PATIENCE_S, check=False)
+                                        capture_output=True, timeout=WAIT_MAX_S, check=False)
                 self.assertEqual(result.returncode, 1, result.stderr)
 
     def test_a_command_that_fails_exits_with_1_and_names_the_cause(self):
@@ -462,7 +462,7 @@ class ExitStatusTest(DirectoryTest):
         locator = replica.grid.locator_of(replica)
 
         def ping(*arguments):
-            return run("ping", "--timeout", str(PATIENCE_S / 2), *arguments, program=(MUSTER,))
+            return run("ping", "--timeout", str(WAIT_MAX_S / 2), *arguments, program=(MUSTER,))
         for options in (["--locator", locator], [f"--Ice.Default.Locator={locator}"]):
             result = ping(*options)
             self.assertEqual((result.returncode, result.stderr), (0, ""))

@@ -9,7 +9,7 @@ import unittest
 import consul
 from support.api import Api
 from support.commands import muster
-from support.grid import PATIENCE_S, wait_until
+from support.grid import WAIT_MAX_S, wait_until
 from support.services import Agent, ServiceTest, ttl
 
 
@@ -122,7 +122,7 @@ class ConsulTest(ServiceTest):
 
     def test_a_long_trailer_does_not_end_the_replica(self):
         self.start_replicas()
-        with socket.create_connection(("127.0.0.1", self.agent.port), PATIENCE_S) as client:
+        with socket.create_connection(("127.0.0.1", self.agent.port), WAIT_MAX_S) as client:
             client.sendall(b"PUT /v1/agent/service/register HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n0\r\nX: "
                            + b"x" * 66000 + b"\r\n\r\n")
             self.assertIn(b" 431 ", client.recv(100))

@@ -10,7 +10,7 @@ import urllib.parse
 
 from support.arbiters import Etcd
 from support.commands import muster
-from support.grid import PATIENCE_S
+from support.grid import WAIT_MAX_S
 from support.grpc_health import NOT_SERVING, GrpcHealth
 from support.machines import LOCALHOST_CHECK, WEB_PORT, MachinesTest
 from support.privileges import needs_namespaces
@@ -34,7 +34,7 @@ def nodes_of(agent, target):
 
 def request(replica, method, target, **headers):
     """Returns the status, the headers and the text."""
-    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", replica.http_port, PATIENCE_S)) as connection:
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", replica.http_port, WAIT_MAX_S)) as connection:
         connection.request(method, "/v1/" + target, headers=headers)
         response = connection.getresponse()
         return response.status, response.headers, response.read().decode()

@@ -16,7 +16,7 @@ import unittest
 
 import Ice
 from support.commands import muster
-from support.grid import MUSTER, PATIENCE_S, wait_until
+from support.grid import MUSTER, WAIT_MAX_S, wait_until
 from support.ice_client import admin_session, communicator, locator_of
 from support.nodes import is_alive
 from support.ports import free_ports
@@ -36,7 +36,7 @@ def is_listening(port):
 
 def dev(*arguments, **environment):
     return subprocess.run([os.path.join(SOURCES, "dev"), *arguments], env={**ENVIRONMENT, **environment},
-                          stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+                          stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=WAIT_MAX_S, check=False)
 
 
 class Run(Program):
@@ -54,7 +54,7 @@ class Run(Program):
         if self.process.poll() is None:  # On SIGTERM the script ends the processes that it started.
             self.process.terminate()
             with contextlib.suppress(subprocess.TimeoutExpired):
-                self.process.wait(PATIENCE_S)
+                self.process.wait(WAIT_MAX_S)
         super().__exit__(*exception)
 
     def wait_ready(self, last=3):
@@ -68,7 +68,7 @@ class Run(Program):
         """Runs in a shell the commands that `./dev run` suggests under this number, and returns their output."""
         commands = re.search(rf"^  {number}\. .*\n((?: {{7}}.*\n)+)", "\n".join(self.lines), re.MULTILINE)[1]
         return subprocess.check_output(["bash", "-ec", commands], stdin=subprocess.DEVNULL, text=True,
-                                       env=ENVIRONMENT, timeout=PATIENCE_S)
+                                       env=ENVIRONMENT, timeout=WAIT_MAX_S)
 
     def locators(self):
         return [line.removeprefix("Ice.Default.Locator=") for line in self.lines if "Ice.Default.Locator=" in line[:20]]
@@ -301,7 +301,7 @@ class SelectionTest(DevTest):
 
     def targets(self, regex):
         return subprocess.check_output([os.path.join(SOURCES, "tools/test-targets"), os.environ["MUSTER_BUILD"], regex],
-                                       text=True, timeout=PATIENCE_S).split()
+                                       text=True, timeout=WAIT_MAX_S).split()
 
     def test_only_the_programs_of_matching_tests_are_built(self):
         self.assertEqual(self.targets(r"^catalog\."), ["catalog_test"])
@@ -312,7 +312,7 @@ class SelectionTest(DevTest):
 
     def guide_tests(self, guide):
         return subprocess.run([os.path.join(SOURCES, "tools/test/guide_tests.py"), guide, os.environ["MUSTER_BUILD"],
-                               self.data], capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+                               self.data], capture_output=True, text=True, timeout=WAIT_MAX_S, check=False)
 
     def test_each_test_that_the_two_guides_name_exists(self):
         for guide, target in (("receptionist", "receptionist_test"), ("replication", "muster")):
@@ -339,7 +339,7 @@ class SmallProjectTest(DevTest):
         environment = {name: value for name, value in os.environ.items() if not name.startswith("MUSTER_RELEASED")}
         return subprocess.run([os.path.join(self.data, "dev"), "test", "release", *options], capture_output=True,
                               env={**environment, "XDG_CACHE_HOME": os.path.join(self.data, "cache")}, text=True,
-                              timeout=PATIENCE_S, check=False)
+                              timeout=WAIT_MAX_S, check=False)
 
     def test_without_the_released_commit_the_upgrade_tests_fail(self):
         self.make_project("add_test(integration.upgrade true)")

@@ -7,7 +7,7 @@ import subprocess
 import tempfile
 import unittest
 
-from support.grid import PATIENCE_S
+from support.grid import WAIT_MAX_S
 
 SOURCES = pathlib.Path(__file__).resolve().parents[2]
 
@@ -40,7 +40,7 @@ class SetupTest(unittest.TestCase):
 
     def shell(self, line, check=True):
         return subprocess.run(line, shell=True, cwd=self.root, env=self.environment, capture_output=True, text=True,
-                              timeout=PATIENCE_S, check=check)
+                              timeout=WAIT_MAX_S, check=check)
 
     def offer(self, name, relations="", version="1"):
         self.write(f"{name}/DEBIAN/control", control(name, relations, version)).parent.chmod(0o755)

@@ -4,7 +4,7 @@ import re
 import socket
 import unittest
 
-from support.grid import PATIENCE_S, wait_until
+from support.grid import WAIT_MAX_S, wait_until
 from support.ports import free_port
 from support.program import Program
 from support.services import ServiceTest, ttl
@@ -138,7 +138,7 @@ class DnsTest(ServiceTest):
     def test_a_malformed_query_gets_a_format_error_and_a_response_gets_nothing(self):
         self.start_replicas()
         with socket.socket(type=socket.SOCK_DGRAM) as client:
-            client.settimeout(PATIENCE_S)
+            client.settimeout(WAIT_MAX_S)
             for query in (b"", b"\xff" * 40, b"id\0\0\0\1" + bytes(6) + b"\xc0\x0c\0\1\0\1"):
                 client.sendto(query, ("127.0.0.1", self.master.dns_port))
             self.assertEqual(client.recv(512), b"id\x80\1" + bytes(8))

@@ -10,7 +10,7 @@ from typing import Any
 
 import Ice
 from support.descriptors import application, server
-from support.grid import MUSTER, PATIENCE_S, Replica, wait_until
+from support.grid import MUSTER, WAIT_MAX_S, Replica, wait_until
 from support.ice_client import IceGrid, communicator
 from support.node_test import NodeTest
 from support.observers import admin_of, open_session
@@ -19,7 +19,7 @@ from test_glacier2 import ADMIN_SESSIONS, Glacier2, Router
 
 
 def run_events(*arguments: str) -> subprocess.CompletedProcess:
-    return subprocess.run([MUSTER, "events", *arguments], capture_output=True, text=True, timeout=PATIENCE_S,
+    return subprocess.run([MUSTER, "events", *arguments], capture_output=True, text=True, timeout=WAIT_MAX_S,
                           check=False)
 
 

@@ -12,7 +12,7 @@ import unittest
 
 import Ice
 from support.forgetful_firewall import ForgetfulFirewall
-from support.grid import MUSTER, PATIENCE_S, Grid, suspend, wait_until
+from support.grid import MUSTER, WAIT_MAX_S, Grid, suspend, wait_until
 from support.ice_client import IceGrid, communicator, locator_of
 from support.objects import (TYPE, ObjectAdder, add, administration, dummy_proxy, duration_s, locate, object_names,
                              wait_active_slaves)
@@ -164,7 +164,7 @@ class SilentPeersTest(unittest.TestCase):
                 finally:
                     pinger.program.process.send_signal(signal.SIGCONT)
                 with self.assertRaises(IceGrid.DeploymentException) as raised:
-                    change.result(PATIENCE_S)
+                    change.result(WAIT_MAX_S)
                 self.assertIn("may be lost if another replica becomes the master", raised.exception.reason)
 
 

@@ -7,7 +7,7 @@ import Ice
 from support import objects
 from support.commands import muster, run
 from support.descriptors import adapter, group, member, server, well_known
-from support.grid import MUSTER, PATIENCE_S, wait_until
+from support.grid import MUSTER, WAIT_MAX_S, wait_until
 from support.ice_client import IceGrid
 from support.node_test import NodeTest, State
 from support.nodes import BINARIES
@@ -86,12 +86,12 @@ class FilterTest(NodeTest):
             self.assertEqual(len(self.query().findAllObjectsByType("::Test::Hello")), 2)
         self.assertFalse(any(call.done() for call in blocked))
         self.query().ice_endpoints(locator.ice_getEndpoints()).findObjectByType("::Test::Hello", {"do": "release"})
-        self.assertTrue(all(call.result(PATIENCE_S) for call in blocked))
+        self.assertTrue(all(call.result(WAIT_MAX_S) for call in blocked))
         never_answered = self.locator(self.slave).findAdapterByIdAsync("group", {"do": "block"})
         self.locator(self.slave).ice_ping()
         with self.assert_duration():
             self.assertEqual(self.slave.stop(), 0)
-        self.assertRaises(Ice.LocalException, never_answered.result, PATIENCE_S)
+        self.assertRaises(Ice.LocalException, never_answered.result, WAIT_MAX_S)
 
     def test_a_plugin_is_not_destroyed_while_its_filter_runs(self):
         self.start_with(ordered("test"))

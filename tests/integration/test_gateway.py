@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from support.commands import run
-from support.grid import PATIENCE_S, wait_until
+from support.grid import WAIT_MAX_S, wait_until
 from support.ports import free_port
 from support.privileges import IS_ROOT, ONE_USER, needs_prefix
 from support.program import Program
@@ -25,7 +25,7 @@ def program(name):
 
 def get(port, target):
     try:
-        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, PATIENCE_S)) as connection:
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, WAIT_MAX_S)) as connection:
             connection.request("GET", target)
             response = connection.getresponse()
             return response.status, response.read().decode().strip()

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 
 import Ice
 from support.certificates import Authority
-from support.grid import INSTANCE, PATIENCE_S, Grid, wait_until
+from support.grid import INSTANCE, WAIT_MAX_S, Grid, wait_until
 from support.ice_client import IceGrid, communicator
 from support.objects import TYPE, dummy_proxy, object_names, wait_active_slaves
 from support.ports import free_port
@@ -62,7 +62,7 @@ class Router:
 
     def __exit__(self, *_):
         self.process.kill()
-        self.process.wait(PATIENCE_S)
+        self.process.wait(WAIT_MAX_S)
 
 
 class RoutedTest(unittest.TestCase):

@@ -7,7 +7,7 @@ import re
 import unittest
 from pathlib import Path
 
-from support.grid import PATIENCE_S, wait_until
+from support.grid import WAIT_MAX_S, wait_until
 from support.nodes import NodeGrid
 from support.terminal import Terminal
 
@@ -105,7 +105,7 @@ class IceGridAdminTest(unittest.TestCase):
                     self.difference(step, *answers))
         for grid, terminal in ours, stock:
             terminal.type("exit\n")
-            terminal.process.wait(PATIENCE_S)
+            terminal.process.wait(WAIT_MAX_S)
             self.assertEqual((grid.nodes[0].wait_end(), grid.replicas[1].wait_end()), (0, 0))
         self.assertEqual([command for command, notes in cases.items() if not notes], [])
         self.check_page(cases)

@@ -16,14 +16,14 @@ from support.agents import AgentGrid
 from support.certificates import machine_properties
 from support.commands import run
 from support.descriptors import GATE, START_SCRIPTS, adapter, application, group, member, server, started_by, well_known
-from support.grid import PATIENCE_S, wait_until
+from support.grid import WAIT_MAX_S, wait_until
 from support.ice_client import IceGrid, admin_session, communicator, locator_of
 from support.node_test import NodeTest
 from support.nodes import BINARIES, SERVERS, is_alive, processes_configured_in
 from support.ports import free_port
 
 # The limit for each call. It is far below the 60 s that Ice waits for a silent replica.
-CALL_TIMEOUT_MS = int(PATIENCE_S * 1000 / 3)
+CALL_TIMEOUT_MS = int(WAIT_MAX_S * 1000 / 3)
 SSL_PLUGIN = {"Ice.Plugin.IceSSL": "IceSSL:createIceSSL"}
 
 
@@ -203,7 +203,7 @@ class LookupTest(LocatorTest):
         # Ice closes a younger idle connection no earlier than it would close that of the lookup.
         has_timed_out = threading.Event()
         locator.ice_connectionId("idle").ice_getConnection().setCloseCallback(lambda _: has_timed_out.set())
-        self.assertTrue(has_timed_out.wait(PATIENCE_S))
+        self.assertTrue(has_timed_out.wait(WAIT_MAX_S))
         self.open_gate("slow")
         self.assertEqual(ask(self.client, str(lookup.result())), "slow")
 
@@ -225,7 +225,7 @@ class LookupTest(LocatorTest):
         subscribers.activate()
         topic.subscribeAndGetPublisher({}, subscribers.addWithUUID(Subscriber()))
         topic.getPublisher().ice_invoke("event", Ice.OperationMode.Idempotent, b"")
-        self.assertTrue(has_event.wait(PATIENCE_S))
+        self.assertTrue(has_event.wait(WAIT_MAX_S))
 
 
 class RegistrationTest(LocatorTest):
@@ -290,7 +290,7 @@ class RegistrationTest(LocatorTest):
         self.deploy(server("s", {"Test.StartGate": GATE}, activation="always"))
         self.wait_started("s")
         # The agent looks for the calling process once for each connection, and later calls wait for that.
-        client = self.client_of(self.agent, timeout_ms=int(PATIENCE_S * 2000))
+        client = self.client_of(self.agent, timeout_ms=int(WAIT_MAX_S * 2000))
         flooded = client.getDefaultLocator().getRegistry()
 
         def flood():

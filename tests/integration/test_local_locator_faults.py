@@ -8,7 +8,7 @@ import unittest
 import Ice
 import test_local_locator
 from support.descriptors import GATE, group, member, server
-from support.grid import PATIENCE_S, wait_until
+from support.grid import WAIT_MAX_S, wait_until
 from support.ice_client import IceGrid, locator_of
 from test_local_locator import ask, kill_with_servers, printed_locator, repeating, with_object
 
@@ -198,7 +198,7 @@ class ProtocolTest(test_local_locator.LocatorTest):
                            "not bzip2": frame(REQUEST, struct.pack("<i", 100) + bytes(50), compression=2),
                            "too large when expanded": frame(REQUEST, struct.pack("<i", 2**31 - 1), compression=2),
                            }.items():
-            with self.subTest(name), socket.create_connection(("127.0.0.1", port_of(self.agent)), PATIENCE_S) as raw:
+            with self.subTest(name), socket.create_connection(("127.0.0.1", port_of(self.agent)), WAIT_MAX_S) as raw:
                 self.assertEqual(raw.recv(HEADER_BYTES), frame(VALIDATION))
                 raw.sendall(data)
                 with contextlib.suppress(ConnectionResetError):

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 import Ice
 from support import objects
 from support.descriptors import GATE, adapter, application, group, server, well_known
-from support.grid import PATIENCE_S, Replica, wait_until
+from support.grid import WAIT_MAX_S, Replica, wait_until
 from support.ice_client import IceGrid
 from support.move import LOCATOR_PROPERTY, PASSWORD_PROPERTY, Call, Callers, MovingGrid
 from support.node_test import NodeTest, State
@@ -211,7 +211,7 @@ class BothGridsTest(MoveTest):
         with self.assert_duration():
             self.assertEqual(locator.findAdapterById("all").ice_getEndpoints(), moved)
         self.assertEqual({self.ask("turns", self.master) for _ in range(2)}, {"member-node1"})
-        self.assertIsNone(unmoved.result(PATIENCE_S))
+        self.assertIsNone(unmoved.result(WAIT_MAX_S))
         self.wait_status("IceGrid does not answer")
         self.stock.resume()
         wait_until(lambda: self.ask("single-node2.Hello", self.master), "IceGrid is asked again")

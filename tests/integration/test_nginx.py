@@ -17,7 +17,7 @@ from pathlib import Path
 from support.agents import AgentGrid
 from support.api import events
 from support.certificates import Authority
-from support.grid import PATIENCE_S, wait_until
+from support.grid import WAIT_MAX_S, wait_until
 from support.ports import free_port
 from support.program import Program
 
@@ -82,7 +82,7 @@ class NginxTest(unittest.TestCase):
 
         def has_ended_or_listens():
             if nginx.process.poll() is None:
-                socket.create_connection(("127.0.0.1", self.port), PATIENCE_S).close()
+                socket.create_connection(("127.0.0.1", self.port), WAIT_MAX_S).close()
             return True
         wait_until(has_ended_or_listens, "nginx listens")
         if nginx.process.poll() is not None:
@@ -90,7 +90,7 @@ class NginxTest(unittest.TestCase):
 
     def request(self, method, target, body=None, **headers):
         """Returns the response. In the names of headers, `_` stands for a hyphen."""
-        connection = http.client.HTTPSConnection("127.0.0.1", self.port, timeout=PATIENCE_S, context=self.tls)
+        connection = http.client.HTTPSConnection("127.0.0.1", self.port, timeout=WAIT_MAX_S, context=self.tls)
         self.enterContext(contextlib.closing(connection))
         headers = {name.replace("_", "-"): value for name, value in headers.items()}
         connection.request(method, target, body, {"Host": f"{NAME}:{self.port}", **headers})

@@ -10,7 +10,7 @@ import unittest
 
 import Ice
 from support.descriptors import GATE, adapter, application, group, member, server, well_known
-from support.grid import PATIENCE_S, wait_until
+from support.grid import WAIT_MAX_S, wait_until
 from support.ice_client import IceGrid
 from support.node_test import IMMEDIATE_S, NodeTest, State
 from support.ports import free_port
@@ -143,7 +143,7 @@ class RegistrationTest(NodeTest):
         pid = self.admin.getServerPid("a")
         configuration = self.node.server_directory("a") / "config/config"
         second_copy = subprocess.run([self.grid.programs / "test_server", f"--Ice.Config={configuration}"],
-                                     capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+                                     capture_output=True, text=True, timeout=WAIT_MAX_S, check=False)
         self.assertIn("ObjectAdapterIdInUseException", second_copy.stderr)
         self.assertEqual(self.admin.getServerState("a"), IceGrid.ServerState.Active)
         self.assertEqual((self.ask("a.Hello"), self.ask("a.Other"), self.admin.getServerPid("a")), ("a", "a", pid))

@@ -9,7 +9,7 @@ import unittest
 from pathlib import Path
 
 from support.descriptors import GATE, application, server, started_by
-from support.grid import MUSTER, PATIENCE_S, wait_until
+from support.grid import MUSTER, WAIT_MAX_S, wait_until
 from support.node_test import State
 from support.nodes import is_alive
 from support.operator_test import OperatorTest
@@ -68,7 +68,7 @@ class ReloadTest(OperatorTest):
         self.wait_event("slow", "started")
         self.reload()
         self.grid.open_gate("slow")
-        self.assertIsNotNone(answer.result(PATIENCE_S))
+        self.assertIsNotNone(answer.result(WAIT_MAX_S))
         self.assertEqual(self.grid.journal("slow"), ["started"])
 
     def test_a_helper_does_not_take_the_place_of_an_adopted_server_that_stops(self):

@@ -10,7 +10,7 @@ import socket
 import subprocess
 import unittest
 
-from support.grid import PATIENCE_S, wait_until
+from support.grid import WAIT_MAX_S, wait_until
 from support.ports import free_port
 from support.program import Program
 
@@ -24,7 +24,7 @@ class Node(Program):
         self.address = self.wait_line(f"^{name} listens: (.+)$", in_errors=True)[1]
 
     def request(self, target, method="GET", body=None):
-        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.http_port, PATIENCE_S)) as connection:
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.http_port, WAIT_MAX_S)) as connection:
             connection.request(method, target, body)
             response = connection.getresponse()
             return response.status, response.read().decode()
@@ -88,10 +88,10 @@ class PagesTest(unittest.TestCase):
     def test_the_port_only_reads_and_outlasts_callers_that_hang_or_send_nonsense(self):
         node = self.enterContext(Node("stock", "stock"))
         address = ("127.0.0.1", node.http_port)
-        hanging = [self.enterContext(socket.create_connection(address, PATIENCE_S)) for _ in range(100)]
+        hanging = [self.enterContext(socket.create_connection(address, WAIT_MAX_S)) for _ in range(100)]
         self.assertEqual(hanging[0].recv(1), b"")
         for nonsense in (b"\x16\x03\x01\n", b"x" * 100_000):
-            with socket.create_connection(address, PATIENCE_S) as caller:
+            with socket.create_connection(address, WAIT_MAX_S) as caller:
                 caller.sendall(nonsense)
                 self.assertIn(b" 400 ", caller.recv(100))
         self.assertEqual(node.request("/ready", "POST", "x" * 100_000)[0], 405)
@@ -104,7 +104,7 @@ class PagesTest(unittest.TestCase):
         for address, sentence in ((f"127.0.0.1:{taken}", "already in use"), ("9090", "must be HOST:PORT"),
                                   ("127.0.0.1:99999", "must be HOST:PORT"), ("192.0.2.1:9090", "cannot listen")):
             ended = subprocess.run([TRACED, f"--cluster.http={address}"], text=True, capture_output=True, check=False,
-                                   timeout=PATIENCE_S)
+                                   timeout=WAIT_MAX_S)
             self.assertEqual(ended.returncode, 1)
             self.assertRegex(ended.stderr, rf"\Aexample-traced: error: cluster.http: [^\n]*{sentence}[^\n]*\n\Z")
 

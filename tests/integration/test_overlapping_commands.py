@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor, as_completed
 
 from support.api import Api, login
 from support.bad_disk import set_disk_fails, with_bad_disk
-from support.grid import PATIENCE_S, wait_until
+from support.grid import WAIT_MAX_S, wait_until
 from support.takeover import HASTY, KEY, PATIENT, PATIENT_WITH_PEERS, RENEWING, PartitionedTakeoverTest, TakeoverTest
 
 
@@ -59,7 +59,7 @@ class PauseTest(PartitionedTakeoverTest):
     def test_a_pause_that_waited_at_a_suspended_master_does_not_take_effect_after_the_failover(self):
         master, slave = self.found(HASTY | {"Muster.Registry.DiscoveryTimeout": 5000}, "ab")
         master.suspend()
-        connection = http.client.HTTPConnection("127.0.0.1", master.http_port, timeout=PATIENCE_S)
+        connection = http.client.HTTPConnection("127.0.0.1", master.http_port, timeout=WAIT_MAX_S)
         self.addCleanup(connection.close)
         connection.request("POST", "/api/v1/takeover/pause", headers={"Authorization": login()})
         self.peers.cut(master.host)

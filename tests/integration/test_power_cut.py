@@ -13,7 +13,7 @@ import unittest
 
 import Ice
 from support.environment import preloading
-from support.grid import INSTANCE, PATIENCE_S, Grid, wait_until
+from support.grid import INSTANCE, WAIT_MAX_S, Grid, wait_until
 from support.ice_client import admin_session, communicator
 from support.objects import wait_active_slaves
 
@@ -51,7 +51,7 @@ class SimulatedDisk:
         self.cut()
         process = self.replica.process
         process.terminate()
-        process.wait(PATIENCE_S)
+        process.wait(WAIT_MAX_S)
         self.replica.process = None
         shutil.rmtree(self.replica.database)
         os.rename(self.surviving_database, self.replica.database)
@@ -89,7 +89,7 @@ class Adder:
     def run(self, count, on_count_reached):
         """Adds objects until a call fails. Calls `on_count_reached` once, as soon as `count` calls have succeeded."""
         is_called = False
-        deadline = time.monotonic() + PATIENCE_S
+        deadline = time.monotonic() + WAIT_MAX_S
         while not self.has_failed.is_set():
             assert time.monotonic() < deadline, "no call has failed"
             if not is_called and len(self.acknowledged) >= count:
@@ -102,7 +102,7 @@ class Adder:
                 break
         # The other pending calls fail as well, because the connection is closed.
         for _ in range(CALLS_IN_FLIGHT - 1):
-            self.free_slots.acquire(timeout=PATIENCE_S)
+            self.free_slots.acquire(timeout=WAIT_MAX_S)
 
 
 def object_names(replica):

@@ -14,7 +14,7 @@ import uuid
 
 import Ice
 from support.certificates import Authority
-from support.grid import INSTANCE, PATIENCE_S, Grid
+from support.grid import INSTANCE, WAIT_MAX_S, Grid
 from support.objects import add, duration_s, object_names, wait_active_slaves
 
 SLICE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "slice")
@@ -112,7 +112,7 @@ class Peer(Muster.Replica):
     def open(self, version_range, extra_fields=b""):
         """Asks the replica for a session. Returns the answer's version, its kind, and a Reader for its other fields."""
         self.send(encode_open(self.name, version_range) + extra_fields)
-        answer = Reader(self.answers.get(timeout=PATIENCE_S))
+        answer = Reader(self.answers.get(timeout=WAIT_MAX_S))
         assert answer.take(1) == UNFRAGMENTED
         version, kind = answer.u8(), answer.u8()
         assert answer.u64() == ATTEMPT
@@ -189,7 +189,7 @@ class StrangerTest(unittest.TestCase):
                         encoding + prefix + parameters)
                 request = b"IceP\x01\x00\x01\x00\x00\x00" + struct.pack("<i", 14 + len(body)) + body
                 for replica in (self.master, self.slave):
-                    with socket.create_connection(("127.0.0.1", replica.internal_port), PATIENCE_S) as connection:
+                    with socket.create_connection(("127.0.0.1", replica.internal_port), WAIT_MAX_S) as connection:
                         connection.sendall(request)
                         # The replica handles this ping after the malformed request.
                         with Peer(replica, "next") as peer:

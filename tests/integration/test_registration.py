@@ -3,7 +3,7 @@
 import unittest
 
 import Ice
-from support.grid import PATIENCE_S, Grid, wait_until
+from support.grid import WAIT_MAX_S, Grid, wait_until
 from support.ice_client import IceGrid, communicator, locator_of
 from support.objects import administration, duration_s, wait_active_slaves
 from test_locate import hello_server, ping
@@ -170,7 +170,7 @@ class MasterAwayTest(unittest.TestCase):
 
             def wait_refused():
                 with self.assertRaises(Ice.UnknownException) as raised:
-                    pending_call.result(PATIENCE_S)
+                    pending_call.result(WAIT_MAX_S)
                 self.assertIn("master", raised.exception.unknown.lower())
             self.assertLess(duration_s(wait_refused), self.TIME_LIMIT_S)
             self.slave.wait_log("late")

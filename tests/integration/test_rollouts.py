@@ -5,7 +5,7 @@ import signal
 import subprocess
 import unittest
 
-from support.grid import PATIENCE_S, wait_until
+from support.grid import WAIT_MAX_S, wait_until
 from support.program import Program
 from support.run_test import RunTest
 from support.services import wait_equal
@@ -40,7 +40,7 @@ class RolloutTest(RunTest):
 
     def release(self, command, status=0):
         self.gate.unlink(missing_ok=True)
-        text = command.communicate(timeout=PATIENCE_S)[0]
+        text = command.communicate(timeout=WAIT_MAX_S)[0]
         self.assertEqual(command.returncode, status, text)
         return text
 

@@ -10,7 +10,7 @@ import unittest
 from collections.abc import Callable
 
 import Ice
-from support.grid import PATIENCE_S, Grid, suspend, wait_until
+from support.grid import WAIT_MAX_S, Grid, suspend, wait_until
 from support.ice_client import IceGrid, communicator
 from support.nodes import NodeGrid
 from support.objects import TYPE, dummy_proxy
@@ -98,7 +98,7 @@ class LifeTest(unittest.TestCase):
             connection = proxy.ice_getConnection()
             connection.setHeartbeatCallback(lambda _, event=answered: event.set())
             (send or connection.heartbeat)()
-            self.assertTrue(answered.wait(PATIENCE_S))
+            self.assertTrue(answered.wait(WAIT_MAX_S))
 
     def test_the_registry_sends_no_heartbeats_while_a_request_is_pending(self) -> None:
         # If the registry sent heartbeats, a client with HeartbeatOnIdle would never be idle, and so would send none.

@@ -9,7 +9,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from support.grid import PATIENCE_S, wait_until
+from support.grid import WAIT_MAX_S, wait_until
 
 SOURCES = Path(__file__).resolve().parents[2]
 # If its last argument is the name of a file in `build`, it runs that file as a script.
@@ -38,7 +38,7 @@ class StagesTest(unittest.TestCase):
 
     def finish(self, process, status):
         """Returns the first word that the summary has for each stage."""
-        self.output = process.communicate(timeout=PATIENCE_S)[0]
+        self.output = process.communicate(timeout=WAIT_MAX_S)[0]
         self.assertEqual(process.returncode, status, self.output)
         return dict(re.findall(r"(?m)^  (\S+) +(\w+)", self.output))
 
@@ -122,7 +122,7 @@ class StagesTest(unittest.TestCase):
 
     def test_runs_in_one_checkout_do_not_abort_each_other(self):
         for process in [self.start("docs") for _ in range(5)]:
-            self.assertNotIn("fatal", process.communicate(timeout=PATIENCE_S)[0])
+            self.assertNotIn("fatal", process.communicate(timeout=WAIT_MAX_S)[0])
         self.assertEqual(self.run_stages("--status", status=1)["docs"], "passed")
 
     def test_an_unknown_stage_gets_one_line_before_any_runs(self):

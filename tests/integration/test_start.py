@@ -7,7 +7,7 @@ import subprocess
 import unittest
 
 import Ice
-from support.grid import MUSTER, PATIENCE_S, Grid, free_port, wait_until
+from support.grid import MUSTER, WAIT_MAX_S, Grid, free_port, wait_until
 from support.ice_client import IceGrid, communicator, locator_of
 from support.objects import TYPE, ObjectAdder, add, administration, dummy_proxy, object_names, wait_active_slaves
 
@@ -93,19 +93,19 @@ class ServiceTest(unittest.TestCase):
         with self.assertRaises(TimeoutError):
             self.notification(0.01)
         master.start()
-        self.assertIn("READY=1", self.notification(PATIENCE_S))
+        self.assertIn("READY=1", self.notification(WAIT_MAX_S))
         self.assertTrue(slave.accepts_clients())
         slave.stop()
-        self.assertIn("STOPPING=1", self.notification(PATIENCE_S))
+        self.assertIn("STOPPING=1", self.notification(WAIT_MAX_S))
 
     def test_a_slave_that_waits_for_its_master_does_not_hold_up_the_boot(self):
         master, slave = self.grid.add("Master"), self.grid.add("slave1")
         slave.start(wait=False, env={"NOTIFY_SOCKET": self.path})
-        ready, status = self.notification(PATIENCE_S)
+        ready, status = self.notification(WAIT_MAX_S)
         self.assertEqual(ready, "READY=1")
         self.assertRegex(status, "^STATUS=waiting: .*master")
         master.start()
-        self.assertIn("STATUS=replica slave1 serves", self.notification(PATIENCE_S))
+        self.assertIn("STATUS=replica slave1 serves", self.notification(WAIT_MAX_S))
 
     def test_a_replaced_master_that_restarts_never_reports_ready_and_accepts_no_connections(self):
         master, slave = self.grid.add("Master").start(), self.grid.add("slave1").start()
@@ -124,7 +124,7 @@ class ServiceTest(unittest.TestCase):
                 has_accepted = has_accepted or master.accepts_clients()
             self.assertEqual(master.wait_end(), 1)
             self.assertFalse(has_accepted)
-            self.assertEqual(self.notification(PATIENCE_S), ["STOPPING=1"], f"attempt {attempt}")
+            self.assertEqual(self.notification(WAIT_MAX_S), ["STOPPING=1"], f"attempt {attempt}")
         self.assertNotIn("event=serving", master.log())
 
         daemon = subprocess.run(

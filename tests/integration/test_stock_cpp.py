@@ -5,7 +5,7 @@ import os
 import subprocess
 import unittest
 
-from support.grid import PATIENCE_S, Grid
+from support.grid import WAIT_MAX_S, Grid
 from support.ice_client import communicator
 from support.objects import administration, wait_active_slaves
 from test_locate import hello_server, ping
@@ -31,7 +31,7 @@ class Program:
 
     def end(self):
         self.process.terminate()
-        self.process.communicate(timeout=PATIENCE_S)
+        self.process.communicate(timeout=WAIT_MAX_S)
 
 
 @contextlib.contextmanager

@@ -13,7 +13,7 @@ import Ice
 from support.api import Api
 from support.commands import muster
 from support.equal_servers import replicas_at
-from support.grid import PATIENCE_S, wait_until
+from support.grid import WAIT_MAX_S, wait_until
 from support.grpc_health import SERVING, GrpcHealth
 from support.ice_client import communicator, locator_of
 from support.nodes import BINARIES
@@ -230,10 +230,10 @@ class Release040Test(Release030Test):
 
     def test_the_check_with_tls_sends_its_server_name(self):
         listener = self.enterContext(socket.create_server(("127.0.0.1", TLS_PORT)))
-        listener.settimeout(PATIENCE_S)
+        listener.settimeout(WAIT_MAX_S)
         self.start_alone(self.agent)
         with listener.accept()[0] as connection, connection.makefile("rb") as stream:
-            connection.settimeout(PATIENCE_S)
+            connection.settimeout(WAIT_MAX_S)
             record_header = stream.read(5)  # RFC 8446, section 5.1: it ends with the length of the ClientHello
             self.assertIn(b"vault.example.org", stream.read(int.from_bytes(record_header[3:])))
 

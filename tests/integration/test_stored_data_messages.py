@@ -7,7 +7,7 @@ from support import objects
 from support.api import Api
 from support.commands import muster
 from support.descriptors import XML, application
-from support.grid import PATIENCE_S, wait_until
+from support.grid import WAIT_MAX_S, wait_until
 from support.node_test import State
 from support.nodes import is_alive
 from support.old_peers import BY_MASTER, OldMaster, OldNode, OldSlave
@@ -126,7 +126,7 @@ class OldMemberTest(unittest.TestCase):
     def test_its_seed_lists_its_actor(self):
         seed = self.enterContext(Cluster()).add("seed").start(seeds=[])
         seed.subscribe("work")
-        connection = self.enterContext(socket.create_connection((seed.host, seed.port), PATIENCE_S))
+        connection = self.enterContext(socket.create_connection((seed.host, seed.port), WAIT_MAX_S))
         connection.sendall(read_messages(RELEASES / "0.1.0/sent-by-member.hex")["join-and-register"])
         seed.wait_listing("work", ["old/user/worker"], field="all_refs")  # The member answers no probe.
         self.assertNotIn("offence", seed.errors())

@@ -8,7 +8,7 @@ import subprocess
 import unittest
 from unittest import mock
 
-from support.grid import PATIENCE_S, Grid
+from support.grid import WAIT_MAX_S, Grid
 from support.ports import free_ports
 from support.stored import RELEASES
 
@@ -51,7 +51,7 @@ class SanitizedTest(unittest.TestCase):
         result = subprocess.run(
             [os.environ["MUSTER_CXX"], "-std=c++20", "-fsanitize=thread", "-fsyntax-only", "-x", "c++", "-"],
             input=f'#include "{header}"\nstatic_assert(muster::tests::threads_sanitized);\n',
-            capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+            capture_output=True, text=True, timeout=WAIT_MAX_S, check=False)
         self.assertEqual(result.returncode, 0, result.stderr)
 
 

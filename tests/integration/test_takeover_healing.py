@@ -7,7 +7,7 @@ import unittest
 from pathlib import Path
 
 from support.commands import muster
-from support.grid import INSTANCE, PATIENCE_S, wait_until
+from support.grid import INSTANCE, WAIT_MAX_S, wait_until
 from support.takeover import (KEY, ONE_SLAVE, PATIENT, PATIENT_WITH_PEERS, TIMEOUT_MS, TakeoverTest, changes_on,
                               last_takeover)
 
@@ -137,7 +137,7 @@ class ArbiterTest(TakeoverTest):
         return super().found(properties | login, names)
 
     def assert_changes_succeed(self, master, until):
-        deadline = time.monotonic() + PATIENCE_S
+        deadline = time.monotonic() + WAIT_MAX_S
         while not until():
             self.assertIsNotNone(self.try_change(master))
             self.assertLess(time.monotonic(), deadline)

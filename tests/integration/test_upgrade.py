@@ -12,7 +12,7 @@ import unittest
 from support.certificates import Authority
 from support.commands import muster, run
 from support.conversations import KEY
-from support.grid import MUSTER, PATIENCE_S, Grid, wait_until
+from support.grid import MUSTER, WAIT_MAX_S, Grid, wait_until
 from support.ice_client import communicator, locator_of
 from support.members import PATIENT, Member, MemberTest, once_each
 from support.objects import wait_active_slaves
@@ -171,7 +171,7 @@ class EachRegistry:
         result = subprocess.run(
             ["icegridadmin", f"--Ice.Default.Locator={self.grid.locator_of(replica)}", "-u", "test", "-p", "any",
              "--replica", replica.replica_name, "-e", command],
-            capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+            capture_output=True, text=True, timeout=WAIT_MAX_S, check=False)
         self.assertEqual(result.returncode, 0, f"{command}: {result.stdout}{result.stderr}")
         return result.stdout
 
@@ -269,7 +269,7 @@ class EachRegistry:
         self.run_admin(master, "object remove two")
         before = self.content(master)
         self.assertEqual(master.stop(), 0)
-        subprocess.run([MUSTER, "db", "check", master.database], check=True, capture_output=True, timeout=PATIENCE_S)
+        subprocess.run([MUSTER, "db", "check", master.database], check=True, capture_output=True, timeout=WAIT_MAX_S)
         master.program = MUSTER
         master.start()
         self.assertEqual(self.content(master), before)

@@ -7,7 +7,7 @@ import socket
 import unittest
 from pathlib import Path
 
-from support.grid import PATIENCE_S, wait_until
+from support.grid import WAIT_MAX_S, wait_until
 from support.ports import free_port
 from support.program import Program
 from support.run_test import PLAIN, RunTest, ask
@@ -26,7 +26,7 @@ class WakeTest(RunTest):
             wait_until(lambda: name in agent.consul.get("catalog/services"), f"{agent.name} knows {name}")
 
     def dns_status(self, *words, agent=None):
-        answer = (agent or self.agent).dig("+tries=1", f"+time={PATIENCE_S:.0f}", *words)
+        answer = (agent or self.agent).dig("+tries=1", f"+time={WAIT_MAX_S:.0f}", *words)
         return re.search(r"status: (\w+)", answer)[1]
 
     def resolve(self, name="web", agent=None):
@@ -141,7 +141,7 @@ class DescriptorTest(WakeTest):
                                     more='<adapter name="Hello" id="hello" endpoints="tcp -h 127.0.0.1"/>'))
 
     def assert_speaks_ice(self, port):
-        with socket.create_connection(("127.0.0.1", port), PATIENCE_S) as connection:
+        with socket.create_connection(("127.0.0.1", port), WAIT_MAX_S) as connection:
             self.assertEqual(connection.recv(4), b"IceP")
 
     def test_a_plain_server_without_a_check_passes_only_when_it_listens(self):
@@ -189,7 +189,7 @@ class GridTest(WakeTest):
     def test_queries_that_wait_at_three_agents_share_one_start(self):
         self.run_asleep("gate=open", copies=3)
         with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as resolver:
-            resolver.settimeout(PATIENCE_S)
+            resolver.settimeout(WAIT_MAX_S)
             for agent in self.grid.agents * 10:
                 resolver.sendto(SRV_QUERY, ("127.0.0.1", agent.dns_port))
             reads = [agent.consul.send("GET", "health/service/web?wake&passing") for agent in self.grid.agents]

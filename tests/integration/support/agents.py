@@ -16,7 +16,7 @@ from pathlib import Path
 
 from support.api import Api
 from support.commands import muster, run
-from support.grid import MUSTER, PATIENCE_S, Grid, Member, wait_until
+from support.grid import MUSTER, WAIT_MAX_S, Grid, Member, wait_until
 from support.ports import free_port
 from support.services import Agent, wait_equal
 
@@ -110,7 +110,7 @@ class AgentProcess(Member):
 
     def request(self, method, target, body=None, **headers):
         """Returns the status, the headers and the text. In the names of headers, `_` stands for a hyphen."""
-        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.http_port, PATIENCE_S)) as connection:
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.http_port, WAIT_MAX_S)) as connection:
             connection.request(method, target, json.dumps(body) if isinstance(body, dict) else body,
                                {name.replace("_", "-"): value for name, value in headers.items()})
             response = connection.getresponse()

@@ -4,7 +4,7 @@ from typing import Any
 
 import Ice
 from support.descriptors import adapter, server, well_known
-from support.grid import INSTANCE, PATIENCE_S, Replica, wait_until
+from support.grid import INSTANCE, WAIT_MAX_S, Replica, wait_until
 from support.ice_client import IceGrid, communicator
 from support.node_test import NodeTest
 
@@ -21,7 +21,7 @@ def server_with(name: str, *objects: Ice.Identity, **fields: Any) -> IceGrid.Ser
 
 def granted(call: Ice.Future) -> Ice.Identity:
     """Waits for an allocation, and returns the identity of the object."""
-    return call.result(PATIENCE_S).ice_getIdentity()
+    return call.result(WAIT_MAX_S).ice_getIdentity()
 
 
 class AllocationTest(NodeTest):
@@ -30,7 +30,7 @@ class AllocationTest(NodeTest):
         client = self.enterContext(communicator(
             self.grid.locator_of(replica or self.master), Ice__Default__LocatorCacheTimeout=0,
             Ice__ACM__Client__Timeout=1, Ice__ACM__Client__Close=0, Ice__ACM__Client__Heartbeat=3,
-            Ice__Default__InvocationTimeout=int(PATIENCE_S * 1000), Ice__Override__CloseTimeout=100))
+            Ice__Default__InvocationTimeout=int(WAIT_MAX_S * 1000), Ice__Override__CloseTimeout=100))
         return IceGrid.RegistryPrx.uncheckedCast(client.stringToProxy(f"{INSTANCE}/Registry"))
 
     def sessions(self, *users: str) -> list[IceGrid.SessionPrx]:
@@ -49,5 +49,5 @@ class AllocationTest(NodeTest):
 
     def assert_refused(self, call: Ice.Future, reason: str) -> None:
         with self.assertRaises(IceGrid.AllocationException) as raised:
-            call.result(PATIENCE_S)
+            call.result(WAIT_MAX_S)
         self.assertIn(reason, raised.exception.reason)

@@ -9,7 +9,7 @@ from pathlib import Path
 import jsonschema
 import yaml
 
-from support.grid import PATIENCE_S
+from support.grid import WAIT_MAX_S
 
 SPECIFICATION = yaml.load((Path(__file__).parents[3] / "docs/reference/openapi.yaml").read_text(),
                           getattr(yaml, "CSafeLoader", yaml.SafeLoader))  # the loader in C is much faster
@@ -42,9 +42,9 @@ class Api:
 
     def open(self, method, target, body=None, **headers):
         if self.tls:
-            connection = http.client.HTTPSConnection("localhost", self.port, timeout=PATIENCE_S, context=self.tls)
+            connection = http.client.HTTPSConnection("localhost", self.port, timeout=WAIT_MAX_S, context=self.tls)
         else:
-            connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=PATIENCE_S)
+            connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=WAIT_MAX_S)
         headers = {name.replace("_", "-"): value for name, value in headers.items()}
         connection.request(method, "/api/v1" + target, json.dumps(body) if isinstance(body, dict) else body,
                            {"Connection": "close", **self.headers, **headers})

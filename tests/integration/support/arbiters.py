@@ -16,7 +16,7 @@ import subprocess
 import tempfile
 
 from support.certificates import Authority
-from support.grid import PATIENCE_S, suspend, wait_until
+from support.grid import WAIT_MAX_S, suspend, wait_until
 from support.ports import free_port
 
 
@@ -81,8 +81,8 @@ class Server:
 
     def request(self, method, path, body=None, headers=None):
         """Returns the status and the body of the response."""
-        connection = (http.client.HTTPSConnection(self.host, self.port, timeout=PATIENCE_S, context=self._tls)
-                      if self._tls else http.client.HTTPConnection(self.host, self.port, timeout=PATIENCE_S))
+        connection = (http.client.HTTPSConnection(self.host, self.port, timeout=WAIT_MAX_S, context=self._tls)
+                      if self._tls else http.client.HTTPConnection(self.host, self.port, timeout=WAIT_MAX_S))
         with contextlib.closing(connection):
             connection.request(method, path, None if body is None else json.dumps(body),
                                {"Content-Type": "application/json", **(headers or {})})
@@ -303,7 +303,7 @@ class Kubernetes(_Arbiter):
         done = subprocess.run(
             [f"{self._programs}/kubectl", f"--server={self.server.url}", f"--token={self._ADMIN_TOKEN}",
              f"--certificate-authority={self.settings['ca-file']}", *arguments],
-            input=stdin, capture_output=True, text=True, timeout=PATIENCE_S, env={"HOME": self.directory}, check=False)
+            input=stdin, capture_output=True, text=True, timeout=WAIT_MAX_S, env={"HOME": self.directory}, check=False)
         assert done.returncode == 0, f"kubectl {' '.join(arguments)}: {done.stderr}"
         return done.stdout
 

@@ -11,7 +11,7 @@ import random
 import struct
 import threading
 
-from support.grid import PATIENCE_S
+from support.grid import WAIT_MAX_S
 from support.ports import free_port
 
 HEADER_BYTES = 14
@@ -71,7 +71,7 @@ class BadNetwork:
         port = free_port()
         self._servers.append(asyncio.run_coroutine_threadsafe(
             asyncio.start_server(lambda reader, writer: self._serve(node, reader, writer), "127.0.0.1", port),
-            self._loop).result(PATIENCE_S))
+            self._loop).result(WAIT_MAX_S))
         node.properties["cluster.published"] = f"tcp -h 127.0.0.1 -p {port}"
         return node.properties["cluster.published"]
 
@@ -90,9 +90,9 @@ class BadNetwork:
             for task in tasks:
                 task.cancel()
             await asyncio.gather(*tasks, return_exceptions=True)
-        asyncio.run_coroutine_threadsafe(shut_down(), self._loop).result(PATIENCE_S)
+        asyncio.run_coroutine_threadsafe(shut_down(), self._loop).result(WAIT_MAX_S)
         self._loop.call_soon_threadsafe(self._loop.stop)
-        self._thread.join(PATIENCE_S)
+        self._thread.join(WAIT_MAX_S)
         self._loop.close()
 
     def __enter__(self):

@@ -3,11 +3,11 @@
 import os
 import subprocess
 
-from support.grid import MUSTER, PATIENCE_S
+from support.grid import MUSTER, WAIT_MAX_S
 
 
 def run(*command: str | os.PathLike[str]) -> subprocess.CompletedProcess[str]:
-    return subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=PATIENCE_S,
+    return subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=WAIT_MAX_S,
                           check=False)
 
 

@@ -24,10 +24,10 @@ os.environ.update(MUSTER_ADDR=f"127.0.0.1:{free_port()}", MUSTER_TOKEN="", MUSTE
 
 # The default timeout of every wait. It is long, because sanitizers and a busy machine slow everything down. Only a
 # failing test waits that long.
-PATIENCE_S = float(os.environ.get("MUSTER_TEST_PATIENCE_S", "60"))
+WAIT_MAX_S = float(os.environ.get("MUSTER_TEST_WAIT_MAX_S", "60"))
 
 
-def wait_until(condition, expectation, timeout_s=PATIENCE_S):
+def wait_until(condition, expectation, timeout_s=WAIT_MAX_S):
     """Calls `condition` until it returns a true value, and returns that value. An exception counts as "not yet"."""
     deadline = time.monotonic() + timeout_s
     last = None
@@ -93,7 +93,7 @@ class Member:
         with open(self.log_file, encoding="utf-8", errors="replace") as file:
             return file.read()
 
-    def wait_log(self, text, timeout_s=PATIENCE_S):
+    def wait_log(self, text, timeout_s=WAIT_MAX_S):
         wait_until(lambda: text in self.log(), f"the log of {self.name} has {text!r}:\n{self.log()[-3000:]}", timeout_s)
 
     def anonymous_kb(self) -> int:
@@ -120,7 +120,7 @@ class Member:
         self.process.terminate()
         return self.wait_end()
 
-    def wait_end(self, timeout_s=PATIENCE_S):
+    def wait_end(self, timeout_s=WAIT_MAX_S):
         try:
             code = self.process.wait(timeout_s)
         except subprocess.TimeoutExpired as timeout:
@@ -200,7 +200,7 @@ class Replica(Member):
         lines = (line.rsplit(" ", 1) for line in text.splitlines() if line and not line.startswith("#"))
         return {name: float(value) for name, value in lines}
 
-    def wait_phase(self, *phases, timeout_s=PATIENCE_S):
+    def wait_phase(self, *phases, timeout_s=WAIT_MAX_S):
         """Waits until the field "phase" of the replica's /health report has one of these values."""
         def is_in_phase():
             self._assert_running()
@@ -208,7 +208,7 @@ class Replica(Member):
         wait_until(is_in_phase, f"{self.name} is {' or '.join(phases)}:\n{self.log()[-2000:]}", timeout_s)
         return self
 
-    def wait_serving(self, timeout_s=PATIENCE_S):
+    def wait_serving(self, timeout_s=WAIT_MAX_S):
         """Waits until the client endpoint is open, and the replica is a serving master or a caught-up slave."""
         deadline = time.monotonic() + timeout_s
         while True:

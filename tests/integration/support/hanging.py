@@ -5,7 +5,7 @@ import select
 import socket
 import struct
 
-from support.grid import PATIENCE_S
+from support.grid import WAIT_MAX_S
 
 
 def ice_header(size: int) -> bytes:
@@ -19,7 +19,7 @@ class HangingCallers(contextlib.ExitStack):
 
     def add(self, port: int, count: int, content: bytes) -> None:
         for _ in range(count):
-            caller = self.enter_context(socket.create_connection(("127.0.0.1", port), PATIENCE_S))
+            caller = self.enter_context(socket.create_connection(("127.0.0.1", port), WAIT_MAX_S))
             self._sockets.append(caller)
             with contextlib.suppress(ConnectionError):
                 caller.sendall(content)

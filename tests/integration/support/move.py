@@ -12,7 +12,7 @@ from typing import Any, Self
 
 import Ice
 from support.commands import muster, run
-from support.grid import MUSTER, PATIENCE_S, Member, Replica, wait_until
+from support.grid import MUSTER, WAIT_MAX_S, Member, Replica, wait_until
 from support.ice_client import IceGrid, communicator
 from support.nodes import Node, NodeGrid
 from support.ports import free_port, keep_from_the_kernel
@@ -191,7 +191,7 @@ class Callers:
                        f"the {client} client of {target} has made {count} more calls")
 
     def _keep_calling(self, client: str, target: str) -> None:
-        properties = {**self._properties, "Ice__Default__InvocationTimeout": int(PATIENCE_S * 1000),
+        properties = {**self._properties, "Ice__Default__InvocationTimeout": int(WAIT_MAX_S * 1000),
                       "Ice__Default__LocatorCacheTimeout": 0 if client == "uncached" else -1}
         while not self._is_stopped.is_set():
             with communicator(self._locator, **properties) as ice:

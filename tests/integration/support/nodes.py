@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any, Self
 
 import Ice
-from support.grid import PATIENCE_S, Grid, Member, Replica, wait_until
+from support.grid import WAIT_MAX_S, Grid, Member, Replica, wait_until
 from support.ice_client import IceGrid, admin_session, communicator, locator_of
 
 SERVERS = Path(__file__).resolve().parent.parent / "servers"
@@ -59,7 +59,7 @@ class StockReplica(Replica):
     def stop(self) -> int:
         return _stop_stock(self)
 
-    def wait_serving(self, timeout_s: float = PATIENCE_S) -> Self:
+    def wait_serving(self, timeout_s: float = WAIT_MAX_S) -> Self:
         wait_until(lambda: self.accepts_clients() and self.grid.admin(self), f"{self.name} serves", timeout_s)
         return self
 
@@ -171,7 +171,7 @@ class NodeGrid(Grid):
         locator = self.locator_of(*(replicas or self.replicas))
         if locator not in self._clients:
             self._clients[locator] = self._resources.enter_context(communicator(
-                locator, Ice__Default__LocatorCacheTimeout=0, Ice__Default__InvocationTimeout=int(PATIENCE_S * 1000),
+                locator, Ice__Default__LocatorCacheTimeout=0, Ice__Default__InvocationTimeout=int(WAIT_MAX_S * 1000),
                 Ice__Override__CloseTimeout=100, **self.client_properties))
         return self._clients[locator]
 
@@ -199,7 +199,7 @@ class NodeGrid(Grid):
         result = subprocess.run(  # it prints local times
             ["env", "TZ=UTC", "icegridadmin", f"--Ice.Default.Locator={self.locator}", "-u", "test", "-p", "any",
              *(word for command in commands for word in ("-e", command))],
-            stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+            stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=WAIT_MAX_S, check=False)
         assert (result.returncode, result.stderr) == (0, ""), result.stdout + result.stderr
         return result.stdout
 

@@ -5,7 +5,7 @@ import threading
 import time
 
 import Ice
-from support.grid import PATIENCE_S, wait_until
+from support.grid import WAIT_MAX_S, wait_until
 from support.ice_client import admin_session, communicator, locator_of
 
 TYPE = "::Test::Object"
@@ -71,7 +71,7 @@ class ObjectAdder:
 
     def __exit__(self, *_):
         self.is_stopped.set()
-        self.thread.join(PATIENCE_S)
+        self.thread.join(WAIT_MAX_S)
         assert not self.thread.is_alive(), "a call neither returned nor failed"
 
     def acknowledged_now(self):

@@ -8,7 +8,7 @@ import queue
 from pathlib import Path
 
 import Ice
-from support.grid import INSTANCE, PATIENCE_S
+from support.grid import INSTANCE, WAIT_MAX_S
 from support.ice_client import IceGrid, communicator
 from support.ports import free_port
 from support.stored import RELEASES, read_messages
@@ -284,7 +284,7 @@ class OldMaster(_Peer):
 
     def wait_applied(self, name):
         """Waits until the node has carried out this assignment, without a failure."""
-        assert self._applied.get(timeout=PATIENCE_S) == (Reader(BY_MASTER[name][1:]).number(), b"\0")
+        assert self._applied.get(timeout=WAIT_MAX_S) == (Reader(BY_MASTER[name][1:]).number(), b"\0")
 
     def assign(self, name):
         self.link.deliver(BY_MASTER[name], True)

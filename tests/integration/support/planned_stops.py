@@ -5,7 +5,7 @@ import http.client
 import itertools
 import threading
 
-from support.grid import PATIENCE_S, wait_until
+from support.grid import WAIT_MAX_S, wait_until
 from support.nodes import is_alive
 from support.ports import free_port
 from support.recipes import RecipeTest
@@ -38,7 +38,7 @@ class Load:
 
     def _call(self, method, persistence):
         body = "an order" if method == "POST" else ""
-        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self._port, PATIENCE_S)) as connection:
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self._port, WAIT_MAX_S)) as connection:
             while not self._is_done.wait(self.PAUSE_S):
                 try:
                     connection.request(method, "/", body or None, {"Host": "web", "Connection": persistence})

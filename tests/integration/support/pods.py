@@ -18,7 +18,7 @@ import signal
 import socket
 
 from support.debian import PATH, copy_debian, run
-from support.grid import PATIENCE_S
+from support.grid import WAIT_MAX_S
 from support.program import Program
 
 
@@ -135,7 +135,7 @@ class Pod(Program):
 
     def request(self, port, method, path, body=None, headers=None):
         """Returns the status and the body of the response."""
-        with contextlib.closing(http.client.HTTPConnection(self.address, port, timeout=PATIENCE_S)) as connection:
+        with contextlib.closing(http.client.HTTPConnection(self.address, port, timeout=WAIT_MAX_S)) as connection:
             connection.request(method, path, body and json.dumps(body), headers or {})
             response = connection.getresponse()
             return response.status, response.read().decode()

@@ -4,7 +4,7 @@ import re
 import subprocess
 import threading
 
-from support.grid import PATIENCE_S
+from support.grid import WAIT_MAX_S
 
 
 class Program:
@@ -60,7 +60,7 @@ class Program:
             return next((match for line in lines[after:] if (match := regex.search(line))), None)
 
         with self._changed:
-            self._changed.wait_for(lambda: first_match() or self.process.poll() is not None, PATIENCE_S)
+            self._changed.wait_for(lambda: first_match() or self.process.poll() is not None, WAIT_MAX_S)
             # The last lines may arrive shortly after the program has ended.
             match = first_match() or (self._changed.wait_for(first_match, 1) and first_match())
             if not match:
@@ -86,7 +86,7 @@ class Program:
 
     def wait_end(self):
         """Waits for the end of the program and of its output. Returns the exit code."""
-        code = self.process.wait(PATIENCE_S)
+        code = self.process.wait(WAIT_MAX_S)
         for reader in self._readers:
             reader.join()
         return code

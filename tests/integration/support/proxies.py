@@ -7,7 +7,7 @@ import urllib.request
 
 import Ice
 from support.descriptors import group, member
-from support.grid import PATIENCE_S
+from support.grid import WAIT_MAX_S
 from support.ice_client import communicator
 from support.ports import free_port
 from support.program import Program
@@ -15,7 +15,7 @@ from support.services import wait_equal
 
 
 def fetch(url):
-    with urllib.request.urlopen(url, timeout=PATIENCE_S) as response:
+    with urllib.request.urlopen(url, timeout=WAIT_MAX_S) as response:
         return response.read().decode()
 
 

@@ -13,7 +13,7 @@ import tempfile
 import threading
 import time
 
-from support.grid import MUSTER, PATIENCE_S, free_port, suspend
+from support.grid import MUSTER, WAIT_MAX_S, free_port, suspend
 
 # With these short times, the cluster detects a failed node quickly, which keeps the tests fast. If a live node on a
 # busy machine answers too late, the cluster still reaches the expected state, only later.
@@ -111,7 +111,7 @@ class Node:
         with self._changed:
             return len(self._events)
 
-    def wait_event(self, kind, condition=lambda event: True, since=0, timeout_s=PATIENCE_S):
+    def wait_event(self, kind, condition=lambda event: True, since=0, timeout_s=WAIT_MAX_S):
         """Waits for an event of this kind that meets the condition, and returns it. Skips the first `since` events."""
         deadline = time.monotonic() + timeout_s
         next_index = since
@@ -127,7 +127,7 @@ class Node:
                                          f"{'before its exit' if has_ended else f'within {timeout_s} s'}; last events: "
                                          f"{self._events[-8:]}; standard error: {self.errors()[-2000:]}")
 
-    def ask(self, command, kind, timeout_s=PATIENCE_S):
+    def ask(self, command, kind, timeout_s=WAIT_MAX_S):
         """Sends a command, and returns the next event of this kind."""
         since = self.mark()
         self.tell(command)
@@ -146,7 +146,7 @@ class Node:
         """After a restart of the node, the test must subscribe again."""
         self.ask(f"subscribe {key}", "listing")
 
-    def wait_listing(self, key, refs, field="refs", since=0, timeout_s=PATIENCE_S):
+    def wait_listing(self, key, refs, field="refs", since=0, timeout_s=WAIT_MAX_S):
         """Waits until a subscription delivers a listing with exactly these refs (`node/path`), and returns it."""
         return self.wait_event("listing", lambda event: event["answers"] == "subscribe" and event["key"] == key
                                and ref_names(event[field]) == sorted(refs), since=since, timeout_s=timeout_s)
@@ -165,7 +165,7 @@ class Node:
     def resume(self):
         self.process.send_signal(signal.SIGCONT)
 
-    def wait_end(self, timeout_s=PATIENCE_S):
+    def wait_end(self, timeout_s=WAIT_MAX_S):
         """Waits until the process exits, and returns its exit code. Its events remain available."""
         try:
             code = self.process.wait(timeout_s)
@@ -182,7 +182,7 @@ class Node:
         self.process.wait()
         with contextlib.suppress(OSError):
             self.process.stdin.close()
-        self._reader.join(PATIENCE_S)
+        self._reader.join(WAIT_MAX_S)
         self.process.stdout.close()
         self.process = None
 
@@ -232,7 +232,7 @@ def members_of(node):
     return sorted(member["node"] for member in members if member["status"] == "up")
 
 
-def wait_all_reachable(*nodes, timeout_s=PATIENCE_S):
+def wait_all_reachable(*nodes, timeout_s=WAIT_MAX_S):
     """Waits until each of these nodes has exactly these nodes as reachable members."""
     names = sorted(node.name for node in nodes)
     deadline = time.monotonic() + timeout_s
@@ -241,7 +241,7 @@ def wait_all_reachable(*nodes, timeout_s=PATIENCE_S):
         time.sleep(0.02)
 
 
-def wait_same_listing(key, nodes, refs, all_refs=None, timeout_s=PATIENCE_S):
+def wait_same_listing(key, nodes, refs, all_refs=None, timeout_s=WAIT_MAX_S):
     """Waits until all nodes return the same listing for the key: the same refs and incarnations, in the same order.
 
     The listing's reachable actors must be `refs`. Its reachable and unreachable actors together must be `all_refs`,

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from support.agents import AgentGrid
 from support.commands import run
-from support.grid import MUSTER, PATIENCE_S, wait_until
+from support.grid import MUSTER, WAIT_MAX_S, wait_until
 
 PLAIN_WEB = Path(__file__).resolve().parent.parent / "servers" / "plain_web.py"
 # The properties of a server that is no Ice program, and whose port the node chooses.
@@ -19,7 +19,7 @@ PLAIN = {"Muster.Ice": "0", "Muster.Service.Name": "web", "Muster.Service.Port":
 
 def ask(port, path="/"):
     """What the program on this port says about itself."""
-    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, PATIENCE_S)) as connection:
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, WAIT_MAX_S)) as connection:
         connection.request("GET", path)
         return json.load(connection.getresponse())
 

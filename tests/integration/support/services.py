@@ -9,7 +9,7 @@ import threading
 
 from support.commands import run
 from support.descriptors import server
-from support.grid import PATIENCE_S, wait_until
+from support.grid import WAIT_MAX_S, wait_until
 from support.operator_test import OperatorTest
 from support.ports import free_port
 from support.program import Program
@@ -29,7 +29,7 @@ class Agent:
 
     def send(self, method, target, body=None):
         """Returns the connection, without waiting for the answer."""
-        connection = http.client.HTTPConnection("127.0.0.1", self.port, PATIENCE_S, (self.source, 0))
+        connection = http.client.HTTPConnection("127.0.0.1", self.port, WAIT_MAX_S, (self.source, 0))
         connection.request(method, "/v1/" + target, json.dumps(body) if isinstance(body, dict) else body, self.headers)
         return connection
 

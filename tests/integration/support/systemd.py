@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 
 from support.debian import PATH, run
-from support.grid import PATIENCE_S, wait_until
+from support.grid import WAIT_MAX_S, wait_until
 
 # What a tree needs to boot, and for `BootedMachine.pids`.
 BOOT_PACKAGES = ("systemd", "systemd-sysv", "dbus", "procps")
@@ -61,7 +61,7 @@ class BootedMachine(contextlib.AbstractContextManager):
         [systemd] = self._children()
         return subprocess.run(["nsenter", "--target", systemd, "--all", "env", "-i", f"PATH={PATH}", "HOME=/root",
                                "sh", "-ec", line], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, text=True, timeout=3 * PATIENCE_S, check=False)
+                              stderr=subprocess.STDOUT, text=True, timeout=3 * WAIT_MAX_S, check=False)
 
     def run(self, line):
         """Returns the output of a shell line, which must succeed."""

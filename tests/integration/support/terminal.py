@@ -6,7 +6,7 @@ import select
 import subprocess
 import termios
 
-from support.grid import PATIENCE_S
+from support.grid import WAIT_MAX_S
 
 
 class Terminal(contextlib.AbstractContextManager):
@@ -26,7 +26,7 @@ class Terminal(contextlib.AbstractContextManager):
     def type(self, keys: str) -> None:
         os.write(self._fd, keys.encode())
 
-    def shows(self, text: str, within_s: float = PATIENCE_S) -> bool:
+    def shows(self, text: str, within_s: float = WAIT_MAX_S) -> bool:
         """Waits for the text without consuming any output. Returns False if the program is silent for `within_s`."""
         while text not in self._unread and select.select([self._fd], [], [], within_s)[0]:
             self._unread += os.read(self._fd, 65536).decode(errors="replace").replace("\r", "")

@@ -35,7 +35,7 @@ void feed::handle(link_id link, const change_machine_watches& message) {
   for (const auto& machine : message.dropped) {
     if (machines.erase(machine) == 0) continue;
     const auto found = machine_watches_.find(machine);
-    MUSTER_INVARIANT(found != machine_watches_.end(), "both indices have the same inquiries");
+    MUSTER_INVARIANT(found != machine_watches_.end(), "both indices have the same machine watches");
     found->second.followers.erase(link);
     found->second.newcomers.erase(link);
   }
