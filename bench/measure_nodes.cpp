@@ -97,8 +97,7 @@ void measure_stalled_node(context& env) {
     };
     deployment.nodes.front()->suspend();
     // The suspended node never answers this ping. So the two calls below reach a registry that is waiting for the node.
-    admin->pingNodeAsync(
-        node_name(0), [](bool) {}, [](const std::exception_ptr&) {});
+    admin->pingNodeAsync(node_name(0), [](bool) {}, [](const std::exception_ptr&) {});
     measure(query, [&] { admin->getServerState(server_name(1)); });
     measure(locate, [&] { locate_adapter(*locator, 0); });
   }

@@ -67,14 +67,13 @@ void print_waivers(const muster::sim::batch_outcome& out) {
 }
 
 bool run_many(const world& simulated, std::size_t defect, const arguments& args) {
-  const auto out = muster::sim::run_batch({.first = args.first,
-                                           .seeds = args.seeds,
-                                           .jobs = args.jobs,
-                                           .failures_max = args.failures_max,
-                                           .shows_progress = !args.quiet,
-                                           .run = [&](std::uint64_t seed) {
-                                             return simulated.run(seed, {defect, args.is_long, /*trace=*/nullptr});
-                                           }});
+  const auto out = muster::sim::run_batch(
+      {.first = args.first,
+       .seeds = args.seeds,
+       .jobs = args.jobs,
+       .failures_max = args.failures_max,
+       .shows_progress = !args.quiet,
+       .run = [&](std::uint64_t seed) { return simulated.run(seed, {defect, args.is_long, /*trace=*/nullptr}); }});
   fmt::print("{}: {} seeds, {} events, {} {}, {:.0f} s of virtual time, slowest seed {} with {:.2f} s\n",
              simulated.name, out.seeds_run, out.events, out.work_done, simulated.work_unit, out.virtual_seconds,
              out.slowest_seed, out.cpu_seconds_max);

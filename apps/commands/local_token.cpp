@@ -36,7 +36,7 @@ std::string read_local_token(const std::string& file, std::int64_t port) {
   const bool has_known_name = file.ends_with("/admin-token") || file.ends_with("/root-token");
   if (!file.starts_with('/') || !has_known_name || file.find('\0') != std::string::npos) return {};
   const os::file_descriptor in{::open(file.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
-  struct stat status {};
+  struct stat status{};
   if (!in || ::fstat(in.get(), &status) != 0 || !S_ISREG(status.st_mode)) return {};
   if ((::geteuid() != 0 && status.st_uid != ::geteuid()) || has_foreign_listener(port, status.st_uid)) return {};
   std::array<char, front_end::first_token_bytes_max + 1> text{};

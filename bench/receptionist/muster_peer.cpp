@@ -226,10 +226,7 @@ muster_peer::numbers muster_peer::register_one(const std::string& key) {
   const auto start_ns = now_ns();
   auto future = node_.system().ask<registered>(
       node_.services().ref(),
-      [&](auto reply_to) {
-        return receptionist::register_{service, actors_.front(), reply_to};
-      },
-      answer_timeout);
+      [&](auto reply_to) { return receptionist::register_{service, actors_.front(), reply_to}; }, answer_timeout);
   if (auto answer = future.get(); !answer) throw std::runtime_error{answer.error().message};
   return {start_ns};
 }
@@ -239,10 +236,7 @@ muster_peer::numbers muster_peer::deregister_one(const std::string& key) {
   const auto start_ns = now_ns();
   auto future = node_.system().ask<deregistered>(
       node_.services().ref(),
-      [&](auto reply_to) {
-        return receptionist::deregister{service, actors_.front(), reply_to};
-      },
-      answer_timeout);
+      [&](auto reply_to) { return receptionist::deregister{service, actors_.front(), reply_to}; }, answer_timeout);
   if (auto answer = future.get(); !answer) throw std::runtime_error{answer.error().message};
   return {start_ns};
 }

@@ -143,7 +143,8 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
   timer_id after(any_duration delay, M message);
   /// Delivers a copy of the message to this actor after each `period`. If the actor falls behind, it skips the ticks
   /// that it missed. Throws `refused` unless the period is above zero.
-  timer_id every(any_duration period, M message) requires std::copy_constructible<M>;
+  timer_id every(any_duration period, M message)
+    requires std::copy_constructible<M>;
   /// Like the other `every`, for an actor with several message types. Only the type of `message` must be copyable; the
   /// other types may be move-only.
   template <actor_kernel::copyable_alternative_of<M> A>
@@ -217,8 +218,7 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
 template <typename T>
 concept actor_class = requires {
   typename T::message_type;
-}
-&&(std::derived_from<T, actor<typename T::message_type>> || std::derived_from<T, actor_kernel::has_handlers>);
+} && (std::derived_from<T, actor<typename T::message_type>> || std::derived_from<T, actor_kernel::has_handlers>);
 
 }  // namespace muster
 

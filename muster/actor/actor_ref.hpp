@@ -129,9 +129,9 @@ class actor_ref : public any_ref {
   actor_ref() noexcept = default;
 
   template <typename N>
-  requires(!std::same_as<N, M> && actor_kernel::accepts_message<N, M>)
-      // Implicit on purpose: a ref that accepts more types can be used where fewer are needed.
-      actor_ref(const actor_ref<N>& wider)  // NOLINT(google-explicit-constructor)
+    requires(!std::same_as<N, M> && actor_kernel::accepts_message<N, M>)
+  // Implicit on purpose: a ref that accepts more types can be used where fewer are needed.
+  actor_ref(const actor_ref<N>& wider)  // NOLINT(google-explicit-constructor)
       : actor_ref{actor_kernel::refs::target(wider),
                   wider ? actor_kernel::acceptor_of<M>(*actor_kernel::refs::target(wider)) : nullptr} {
     MUSTER_INVARIANT(!target_ || acceptor_ != nullptr, "an actor that accepts a variant accepts its alternatives");
@@ -144,7 +144,7 @@ class actor_ref : public any_ref {
   }
   /// Sends a copy. This is a template so that M may be incomplete, as in `struct ping { actor_ref<ping> reply_to; }`.
   template <std::same_as<M> N>
-  requires std::copy_constructible<N>
+    requires std::copy_constructible<N>
   void tell(const N& message) const {
     if (target_) tell(M(message));
   }

@@ -11,11 +11,7 @@ TEST_F(coroutines, aggregates_and_lambdas_with_long_strings_are_destroyed_once) 
     auto first = self.ask(oracle_.ref(), question{text + "1"}, 1s);
     co_await first;
     auto second = self.ask<std::string>(
-        oracle_.ref(),
-        [text](auto reply_to) {
-          return question{text + "2", std::move(reply_to)};
-        },
-        1s);
+        oracle_.ref(), [text](auto reply_to) { return question{text + "2", std::move(reply_to)}; }, 1s);
     co_await second;
     auto third = self.run_blocking([](const question& request) { return request.text; }, question{std::move(text)});
     co_await third;

@@ -64,7 +64,7 @@ class remote_endpoint final : public remote_target {
 /// serialises each message with `Codec::write`, and sends `Codec::name(message)` as the type name. If M is a variant,
 /// the type name is that of the alternative that the message holds.
 template <typename M, typename Codec>
-requires message_writer<Codec, M>
+  requires message_writer<Codec, M>
 [[nodiscard]] result<actor_ref<M>> remote_ref(const actor_system& system, const actor_address& address) {
   if (address.node == system.node()) return system.template resolve<M>(address);
   using endpoint_type = actor_kernel::remote_endpoint<M, Codec>;

@@ -31,15 +31,13 @@ concept request_message = std::same_as<decltype(T::reply_to), actor_ref<reply_of
 namespace actor_kernel {
 
 template <typename T>
-concept reply_type = std::is_void_v<T> ||(sizeof(T) != 0 && std::is_move_constructible_v<T>);
+concept reply_type = std::is_void_v<T> || (sizeof(T) != 0 && std::is_move_constructible_v<T>);
 
 /// A message with a member type `reply`, and without a `reply_to`. The last condition is for g++, where `T::reply` also
 /// matches if T or one of its bases is itself called `reply`.
 template <typename T>
-concept names_reply = !requires {
-  &T::reply_to;
-}
-&&reply_type<typename T::reply> && !std::is_base_of_v<typename T::reply, T>;
+concept names_reply =
+    !requires { &T::reply_to; } && reply_type<typename T::reply> && !std::is_base_of_v<typename T::reply, T>;
 
 template <typename T>
 concept askable = request_message<T> || names_reply<T>;

@@ -27,8 +27,7 @@ void when_room(cell& sender, std::function<bool()> has_room, duration timeout, s
 /// instead.
 template <bounded_target Target>
 [[nodiscard]] result<void> wait_for_room(const actor_system& system, const Target& target, any_duration timeout) {
-  return actor_kernel::wait_for_room(
-      *system.kernel(), [&] { return target.has_room(); }, timeout);
+  return actor_kernel::wait_for_room(*system.kernel(), [&] { return target.has_room(); }, timeout);
 }
 
 /// Calls `done` in a later turn of this actor: with success once `target.has_room()`, or with `timed_out`. Like a

@@ -55,10 +55,16 @@ class promise {
   // Several threads may call the following functions at once. Only the first call has an effect, and returns true.
 
   template <typename Value = T>
-  bool set_value(Value&& value) requires(!std::is_void_v<T>) {
+  bool set_value(Value&& value)
+    requires(!std::is_void_v<T>)
+  {
     return fulfil(result<T>{tl::in_place, std::forward<Value>(value)});
   }
-  bool set_value() requires std::is_void_v<T> { return fulfil({}); }
+  bool set_value()
+    requires std::is_void_v<T>
+  {
+    return fulfil({});
+  }
   bool set_error(error cause) { return fulfil(fail(std::move(cause))); }
 
  private:

@@ -73,7 +73,9 @@ TEST_F(a_promise, that_is_dropped_fails_its_waiter_at_once) {
   auto moved = *std::move(handed_out_);
   handed_out_.reset();
   EXPECT_EQ(outcome_of(answer).error().code, errc::timed_out) << "moving it has not dropped it";
-  { const auto dropped = std::move(moved); }
+  {
+    const auto dropped = std::move(moved);
+  }
   EXPECT_EQ(outcome_of(answer).error().code, errc::unavailable);
 }
 

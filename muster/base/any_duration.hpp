@@ -11,9 +11,7 @@
 namespace muster {
 
 template <typename T>
-concept chrono_duration = requires(T value) {
-  std::chrono::duration_cast<duration>(value);
-};
+concept chrono_duration = requires(T value) { std::chrono::duration_cast<duration>(value); };
 
 /// The type of a parameter for a timeout or a delay. It accepts any `std::chrono::duration`, such as `0.5s` or
 /// `std::chrono::seconds::max()`. A value beyond the range of `duration` saturates, and a NaN counts as zero.
@@ -23,8 +21,8 @@ class any_duration {
   constexpr any_duration() noexcept = default;
   /// Accepts a type that is not a `std::chrono::duration` but converts to one, such as `std::atomic<duration>`.
   template <std::convertible_to<duration> T>
-  requires(!std::same_as<std::remove_cvref_t<T>, any_duration> && !chrono_duration<T>) constexpr any_duration(T&& value)
-      : value_{static_cast<duration>(std::forward<T>(value))} {}
+    requires(!std::same_as<std::remove_cvref_t<T>, any_duration> && !chrono_duration<T>)
+  constexpr any_duration(T&& value) : value_{static_cast<duration>(std::forward<T>(value))} {}
   template <typename Rep, typename Period>
   constexpr any_duration(const std::chrono::duration<Rep, Period>& value) noexcept
       : value_{saturated<std::ratio_divide<Period, duration::period>>(value.count())} {}

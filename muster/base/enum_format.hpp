@@ -12,9 +12,7 @@ template <>
 inline constexpr bool formats_by_name<errc> = true;
 
 template <typename Enum>
-concept formatted_by_name = formats_by_name<Enum> && !requires(Enum value) {
-  format_as(value);
-};
+concept formatted_by_name = formats_by_name<Enum> && !requires(Enum value) { format_as(value); };
 
 }  // namespace muster
 

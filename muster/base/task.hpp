@@ -21,9 +21,9 @@ class task {
   task() noexcept = default;
 
   template <typename Callable>
-  requires(!std::same_as<std::remove_cvref_t<Callable>, task> && std::invocable<std::remove_cvref_t<Callable>&>)
-      // Implicit on purpose: callers can pass a lambda wherever a `task` is expected.
-      task(Callable&& callable) {  // NOLINT(google-explicit-constructor,bugprone-forwarding-reference-overload)
+    requires(!std::same_as<std::remove_cvref_t<Callable>, task> && std::invocable<std::remove_cvref_t<Callable>&>)
+  // Implicit on purpose: callers can pass a lambda wherever a `task` is expected.
+  task(Callable&& callable) {  // NOLINT(google-explicit-constructor,bugprone-forwarding-reference-overload)
     using stored_type = std::remove_cvref_t<Callable>;
     if constexpr (fits_inline<stored_type>) {
       ::new (static_cast<void*>(storage_)) stored_type(std::forward<Callable>(callable));

@@ -33,11 +33,7 @@ class linked_nodes : public ::testing::Test {
   /// The error of an ask that has a minute, after 5 ms.
   std::optional<errc> failure_of_ask(const actor_ref<test_message>& to) {
     auto answer = cluster_.system("A").ask<test_message>(
-        to,
-        [](const auto& reply_to) {
-          return test_message{"?", reply_to.address()};
-        },
-        minutes{1});
+        to, [](const auto& reply_to) { return test_message{"?", reply_to.address()}; }, minutes{1});
     cluster_.run(milliseconds{5});
     if (answer.wait_for(seconds{0}) != std::future_status::ready) return std::nullopt;
     return answer.get().error().code;

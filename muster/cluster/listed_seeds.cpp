@@ -32,9 +32,8 @@ void listed_seeds::expect(const std::string& address, std::string_view name) {
 }
 
 send_outcome listed_seeds::send_to_listed(channel channel, const shared_frame& frame) {
-  const auto [own_address, receiver] = state_.with([](const state& now) {
-    return std::pair{now.own_address, now.receiver};
-  });
+  const auto [own_address, receiver] =
+      state_.with([](const state& now) { return std::pair{now.own_address, now.receiver}; });
   if (!receiver) return send_outcome::accepted;
   const auto list = source_.list(own_address);
   std::set<std::string> others{list.begin(), list.end()};

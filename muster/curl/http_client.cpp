@@ -31,9 +31,7 @@ bool trust_each_certificate(SSL_CTX* context, const std::string& file) {
   // Each attempt reads on, also if it fails, until the end of the file.
   for (long position = -1; input && std::exchange(position, BIO_tell(input.get())) < BIO_tell(input.get());) {
     const std::unique_ptr<X509, decltype(&X509_free)> next{
-        PEM_read_bio_X509_AUX(
-            input.get(), nullptr, [](char*, int, int, void*) { return 0; }, nullptr),
-        &X509_free};
+        PEM_read_bio_X509_AUX(input.get(), nullptr, [](char*, int, int, void*) { return 0; }, nullptr), &X509_free};
     has_one |= next && X509_STORE_add_cert(store, next.get()) == 1;
   }
   ERR_clear_error();

@@ -35,9 +35,7 @@ namespace message {
 
 /// True if `codec` is specialised for T.
 template <typename T>
-concept has_codec = requires {
-  sizeof(codec<T>);
-};
+concept has_codec = requires { sizeof(codec<T>); };
 
 /// True if `codec<T>` has the required functions `write` and `read`.
 template <typename T>

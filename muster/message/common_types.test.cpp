@@ -56,7 +56,7 @@ std::string outcome_of(const T& value) {
 
 template <typename... Types>
 constexpr bool all_have(support level) {
-  return ((support_of<holding<Types>>() == level && !sendable<holding<Types>>)&&...);
+  return ((support_of<holding<Types>>() == level && !sendable<holding<Types>>) && ...);
 }
 
 struct id_list : std::vector<int> {};

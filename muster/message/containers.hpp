@@ -20,14 +20,11 @@ concept container = requires(const T& value) {
   { value.size() } -> std::convertible_to<std::size_t>;
 };
 template <typename T>
-concept sequence_container = container<T> && requires(T& value, typename T::value_type&& item) {
-  value.push_back(std::move(item));
-};
+concept sequence_container =
+    container<T> && requires(T& value, typename T::value_type&& item) { value.push_back(std::move(item)); };
 template <typename T>
 concept set_container = container<T> && std::same_as<typename T::key_type, typename T::value_type> &&
-    requires(T& value, typename T::value_type&& item) {
-  value.insert(std::move(item));
-};
+                        requires(T& value, typename T::value_type&& item) { value.insert(std::move(item)); };
 template <typename T>
 concept map_container = container<T> && requires(T& value, typename T::key_type&& key, typename T::mapped_type&& item) {
   value.emplace(std::move(key), std::move(item));
@@ -41,9 +38,7 @@ inline constexpr bool is_library_class =
 
 /// A container that overwrites its oldest item when it is full, such as `boost::circular_buffer`.
 template <typename T>
-concept ring_buffer = sequence_container<T> && requires(T& value) {
-  value.set_capacity(value.capacity());
-};
+concept ring_buffer = sequence_container<T> && requires(T& value) { value.set_capacity(value.capacity()); };
 
 /// A callable type whose default value is null, such as a function pointer or a `std::function`.
 template <typename Function>
@@ -55,14 +50,12 @@ concept nullable_function = !std::is_empty_v<Function> && std::constructible_fro
 /// initialiser. A program's own classes are excluded, because their constructors may set them.
 template <typename T>
 concept needs_initialiser = (ring_buffer<T> || nullable_function<typename T::key_compare> ||
-                             nullable_function<typename T::hasher> ||
-                             nullable_function<typename T::key_equal>)&&is_library_class<T>;
+                             nullable_function<typename T::hasher> || nullable_function<typename T::key_equal>) &&
+                            is_library_class<T>;
 
 template <typename T>
-concept has_stateful_comparator =
-    !std::is_empty_v<typename T::key_compare> && requires(const T& value, const typename T::key_type& key) {
-  value.upper_bound(key);
-};
+concept has_stateful_comparator = !std::is_empty_v<typename T::key_compare> &&
+                                  requires(const T& value, const typename T::key_type& key) { value.upper_bound(key); };
 
 /// True if this set or map has a null comparator or hash function, so that an insertion would fail.
 template <typename T>

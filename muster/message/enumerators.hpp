@@ -12,9 +12,7 @@ namespace muster::message {
 
 /// An enum with a fixed underlying type, such as `enum E : int`. `E{0}` compiles only for such enums.
 template <typename E>
-concept has_fixed_type = std::is_enum_v<E> && requires {
-  E{0};
-};
+concept has_fixed_type = std::is_enum_v<E> && requires { E{0}; };
 /// An enum of flags, recognised by its `operator|`. A combination of flags need not be an enumerator.
 template <typename E>
 concept bit_set = std::is_enum_v<E> && requires(E a, E b) {
@@ -68,9 +66,8 @@ class enumerators {
 #endif
 #endif
   template <std::int64_t Value>
-  static constexpr bool can_cast = requires {
-    typename std::integral_constant<E, static_cast<E>(static_cast<number>(Value))>;
-  };
+  static constexpr bool can_cast =
+      requires { typename std::integral_constant<E, static_cast<E>(static_cast<number>(Value))>; };
 
   template <std::int64_t... Offsets>
   static constexpr table scan_range(std::integer_sequence<std::int64_t, Offsets...>) {

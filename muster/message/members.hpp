@@ -15,7 +15,8 @@ namespace muster::message {
 template <typename T>
 struct any_base_of {
   template <typename Base>
-  requires(std::is_base_of_v<Base, T> && !std::same_as<Base, T>) operator Base() const;
+    requires(std::is_base_of_v<Base, T> && !std::same_as<Base, T>)
+  operator Base() const;
 };
 
 /// `any_lvalue` and `any_rvalue` convert to any type, so they can initialise any member. `any_rvalue` is for move-only
@@ -79,12 +80,11 @@ template <typename T, std::size_t... Indices>
 
 /// An aggregate whose members Boost.PFR can enumerate: it has no base class, no C array, and at most 100 members.
 template <typename T>
-concept plain_aggregate = std::is_class_v<T> && std::is_aggregate_v<T> && !std::is_polymorphic_v<T> &&
-                          std::default_initializable<T> && std::movable<T> && !requires {
-  T{any_base_of<T>{}};
-}
-&&members_detail::is_count_right<T>(
-    std::make_index_sequence<members_detail::count<T, members_detail::initializer_of<T>>()>{});
+concept plain_aggregate =
+    std::is_class_v<T> && std::is_aggregate_v<T> && !std::is_polymorphic_v<T> && std::default_initializable<T> &&
+    std::movable<T> && !requires { T{any_base_of<T>{}}; } &&
+    members_detail::is_count_right<T>(
+        std::make_index_sequence<members_detail::count<T, members_detail::initializer_of<T>>()>{});
 
 /// The number of members. Boost.PFR's own count is not used, because it fails with g++ 12 if a member has an
 /// initialiser such as `{"a", "b"}`.
@@ -107,8 +107,7 @@ constexpr void for_each_member(T& value, Function&& function) {
   auto members = members_of(value);
   [&]<std::size_t... Indices>(std::index_sequence<Indices...>) {
     (function(boost::pfr::detail::sequence_tuple::get<Indices>(members)), ...);
-  }
-  (std::make_index_sequence<member_count<std::remove_const_t<T>>>{});
+  }(std::make_index_sequence<member_count<std::remove_const_t<T>>>{});
 }
 
 }  // namespace muster::message

@@ -51,8 +51,7 @@ constexpr void check_members() {
       if constexpr (level == support::lossy) warn_of_lossy_type<type>();
     };
     (check(std::integral_constant<std::size_t, Indices>{}), ...);
-  }
-  (std::make_index_sequence<member_count<T>>{});
+  }(std::make_index_sequence<member_count<T>>{});
 }
 
 /// True if the reply type has a `message_name`. For a variant, one named alternative is enough, because the others may
@@ -63,9 +62,8 @@ template <typename... Alternatives>
 inline constexpr bool has_named_answer<std::variant<Alternatives...>> = (has_named_answer<Alternatives> || ...);
 
 template <typename Reply>
-concept named_and_lossy = named_message<Reply> && requires {
-  sizeof(Reply);
-} &&(support_of<Reply>() == support::lossy);
+concept named_and_lossy =
+    named_message<Reply> && requires { sizeof(Reply); } && (support_of<Reply>() == support::lossy);
 template <typename Reply>
 inline constexpr bool is_lossy_answer = named_and_lossy<Reply>;
 template <typename... Alternatives>

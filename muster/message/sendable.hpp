@@ -39,7 +39,7 @@ struct codec<actor_kernel::call<Request>> {
 
 /// Encodes a reply as its value (nothing for `void`), followed by `queued_time` unless that is negligible.
 template <typename Request>
-requires std::is_void_v<typename Request::reply> || message::serialisable<typename Request::reply>
+  requires std::is_void_v<typename Request::reply> || message::serialisable<typename Request::reply>
 struct codec<actor_kernel::call_reply<Request>> {
   using reply = typename Request::reply;
   static void write(const actor_kernel::call_reply<Request>& answer, message::writer& into) {

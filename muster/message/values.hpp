@@ -152,11 +152,10 @@ template <typename Rep>
 
 /// A container of numbers that has the same bytes in memory as on the wire.
 template <typename T>
-concept packed_numbers = std::endian::native == std::endian::little&& requires(T& value) {
+concept packed_numbers = std::endian::native == std::endian::little && requires(T& value) {
   { value.data() } -> std::same_as<typename T::value_type*>;
   value.resize(std::size_t{1});
-}
-&&(kind_of<typename T::value_type>() == kind::number || kind_of<typename T::value_type>() == kind::real);
+} && (kind_of<typename T::value_type>() == kind::number || kind_of<typename T::value_type>() == kind::real);
 
 /// Replaces the items of a container. `add_item` reads and adds one item, whose encoding begins with a `First`.
 template <encoding Encoding, typename First, typename T, typename AddItem>
@@ -225,8 +224,7 @@ void read_into_variant(reader& from, std::variant<Alternatives...>& value) {
   const std::size_t index = from.size();
   const bool is_valid_index = [&]<std::size_t... I>(std::index_sequence<I...>) {
     return ((index == I && (value.template emplace<I>(read_value<Encoding, Alternatives>(from)), true)) || ...);
-  }
-  (std::index_sequence_for<Alternatives...>{});
+  }(std::index_sequence_for<Alternatives...>{});
   if (!is_valid_index) reject_number(from, "the index of a variant", static_cast<std::int64_t>(index));
 }
 

@@ -133,7 +133,7 @@ result<std::int64_t> tls_files::take(const tls_context& renewed) {
 tls_files::file_states tls_files::look() const {
   file_states out;
   const auto add = [&](const std::filesystem::path& file) {
-    struct stat status {};
+    struct stat status{};
     if (::stat(file.c_str(), &status) != 0) status = {};
     out[file] = {static_cast<std::int64_t>(status.st_dev), static_cast<std::int64_t>(status.st_ino), status.st_size,
                  status.st_ctim.tv_sec, status.st_ctim.tv_nsec};

@@ -149,7 +149,9 @@ bool actor_pool::wait(const std::atomic<bool>& flag, instant deadline) {
 
 void actor_pool::notify() {
   // Take the lock, so that a waiter cannot miss this notification between checking the flag and sleeping.
-  { const std::lock_guard lock{parts_->wait_mutex}; }
+  {
+    const std::lock_guard lock{parts_->wait_mutex};
+  }
   parts_->notified.notify_all();
 }
 

@@ -15,14 +15,14 @@ namespace muster::os {
 /// An overload for `std::filesystem::path`. It is a template to avoid including `<filesystem>`, which is slow to
 /// compile.
 template <typename Path>
-requires requires(const Path& file) { file.native(); }
+  requires requires(const Path& file) { file.native(); }
 [[nodiscard]] result<config::property_map> read_configuration(const Path& file) {
   return read_configuration(file.native());
 }
 
 /// An overload for `std::filesystem::directory_entry`.
 template <typename Entry>
-requires requires(const Entry& file) { file.path(); }
+  requires requires(const Entry& file) { file.path(); }
 [[nodiscard]] result<config::property_map> read_configuration(const Entry& file) {
   return read_configuration(file.path());
 }

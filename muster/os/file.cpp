@@ -55,7 +55,7 @@ result<void> write_all(int fd, byte_view content, const std::filesystem::path& f
 }
 
 bytes file_identity(int fd) {
-  struct statx status {};
+  struct statx status{};
   if (::statx(fd, "", AT_EMPTY_PATH, STATX_INO | STATX_BTIME, &status) != 0) return {};
   byte_writer out;
   out.u64(status.stx_ino);

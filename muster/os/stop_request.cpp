@@ -31,7 +31,7 @@ void exit_at_signal(int number) {
 bool obey_stop_signals_as_process_one() noexcept {
   if (::getpid() != 1) return false;
   for (const int number : {SIGINT, SIGTERM}) {
-    struct sigaction action {};
+    struct sigaction action{};
     if (::sigaction(number, nullptr, &action) != 0 || action.sa_handler != SIG_DFL) continue;
     action.sa_handler = exit_at_signal;
     ::sigaction(number, &action, nullptr);
@@ -48,11 +48,11 @@ void stop_request::wait(const std::function<void()>& on_ready) {
   if (stop_request* none = nullptr; !awaited_request.compare_exchange_strong(none, this)) {
     throw refused{{errc::conflict, "another thread already waits for SIGINT and SIGTERM; call run() on only one node"}};
   }
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_handler = handle_stop_signal;
   action.sa_flags = SA_RESTART;
-  struct sigaction on_interrupt {};
-  struct sigaction on_termination {};
+  struct sigaction on_interrupt{};
+  struct sigaction on_termination{};
   ::sigaction(SIGINT, &action, &on_interrupt);
   ::sigaction(SIGTERM, &action, &on_termination);
   sigset_t both;

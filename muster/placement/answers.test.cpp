@@ -52,12 +52,7 @@ class asking_an_entity : public hosts, public ::testing::WithParamInterface<cons
   actor_ref<question> ref(std::string_view key) { return oracles_.at(GetParam()).ref(key); }
   std::future<result<std::string>> ask(std::string_view key, const std::string& wish) {
     return nodes_.system(GetParam())
-        .ask<std::string>(
-            ref(key),
-            [&](auto reply_to) {
-              return question{wish, reply_to};
-            },
-            seconds{60});
+        .ask<std::string>(ref(key), [&](auto reply_to) { return question{wish, reply_to}; }, seconds{60});
   }
   /// The outcome after 100 ms.
   result<std::string> outcome_of(std::future<result<std::string>> pending) {

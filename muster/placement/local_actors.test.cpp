@@ -18,8 +18,7 @@ class busy_parent final : public actor<int> {
       ++calls_;
       child_self.after(std::chrono::seconds{2}, 0);
     });
-    self.ask<int>(
-        child, [](const auto&) { return 0; }, std::chrono::seconds{3}, [this](const auto&) { ++calls_; });
+    self.ask<int>(child, [](const auto&) { return 0; }, std::chrono::seconds{3}, [this](const auto&) { ++calls_; });
     self.after(std::chrono::seconds{4}, 0);
   }
   void receive(context&, int) override { ++calls_; }

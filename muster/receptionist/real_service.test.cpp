@@ -144,19 +144,11 @@ TEST_F(a_real_service, spreads_the_work_of_short_lived_routers) {
   offer_workers();
   using router = group_router<job>;
   const std::vector<std::function<actor_ref<job>()>> ways{
-      [&] {
-        return router{host_.receptionist(), workers}.pick({});
-      },
-      [&] {
-        return router{host_.receptionist(), workers, router::prefer_local()}.pick({});
-      },
-      [&] {
-        return router{host_.receptionist(), workers}.pick_least_in_flight().first;
-      },
+      [&] { return router{host_.receptionist(), workers}.pick({}); },
+      [&] { return router{host_.receptionist(), workers, router::prefer_local()}.pick({}); },
+      [&] { return router{host_.receptionist(), workers}.pick_least_in_flight().first; },
       [&] { return host_.service(workers).pick_least_in_flight().first; },
-      [&] {
-        return service_host{env_.system, nullptr}.service(workers).pick({});
-      }};
+      [&] { return service_host{env_.system, nullptr}.service(workers).pick({}); }};
   for (const auto& pick : ways) {
     std::map<std::string, int> counts;
     for (int i = 0; i < 6; ++i) ++counts[pick().path()];

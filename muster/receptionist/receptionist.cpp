@@ -97,10 +97,7 @@ void handle::find_complete(const any_key& key, duration timeout,
   // Check for a stopped system before asking, because a handle may outlive its actor system and that system's executor.
   if (kernel()->has_stopped()) return on_done(fail(errc::unavailable, "the actor system has stopped"));
   actor_kernel::ask<any_listing>(
-      kernel(), ref_,
-      [&](const actor_ref<any_listing>& reply_to) {
-        return find{key, reply_to}.when_complete();
-      },
+      kernel(), ref_, [&](const actor_ref<any_listing>& reply_to) { return find{key, reply_to}.when_complete(); },
       timeout,
       [state = shared_, key, on_done = std::move(on_done)](const result<any_listing>& found) {
         if (found && found->is_complete()) return on_done(found);

@@ -151,7 +151,9 @@ class router {
   }
   /// Sends a copy to every reachable actor, and returns the number of copies. If the node is still gathering
   /// registrations, the actors that it discovers later also get a copy, but are not counted.
-  std::size_t broadcast(const T& message) const requires std::copy_constructible<T> {
+  std::size_t broadcast(const T& message) const
+    requires std::copy_constructible<T>
+  {
     if constexpr (Derived::keeps_early_messages) {
       if (derived().is_gathering()) return broadcast_early(message);
     }
@@ -243,7 +245,9 @@ class router {
     };
     derived().early().keep_for_one(std::make_unique<early_target>(derived()), std::move(send), rule);
   }
-  [[nodiscard]] std::size_t broadcast_early(const T& message) const requires std::copy_constructible<T> {
+  [[nodiscard]] std::size_t broadcast_early(const T& message) const
+    requires std::copy_constructible<T>
+  {
     const auto send = [message](const any_ref& to) {
       receptionist::ref_for<T>(to).tell(message);
       return true;

@@ -228,7 +228,9 @@ TEST(a_misplaced_setting, is_not_ignored_silently_but_those_of_the_program_are) 
       {"Muster.Ice", "0"},    {"Muster.Log.Level", "info"}, {"Nice.Level", "1"},    {"listen", "a:1"}};
   properties.insert(misplaced.begin(), misplaced.end());
   tests::event_recorder log;
-  { const muster::node node{{.properties = properties}, {.log = &log}}; }
+  {
+    const muster::node node{{.properties = properties}, {.log = &log}};
+  }
   EXPECT_TRUE(log.wait_for("property_ignored", "key=clustr.seeds probably_meant=cluster.seeds"));
   for (const auto& [key, value] : properties) {
     const auto names_key = [start = "property_ignored key=" + key + " "](const auto& line) {

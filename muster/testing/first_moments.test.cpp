@@ -140,8 +140,7 @@ TEST_F(a_new_member, that_stops_at_once_does_not_lose_its_message_for_a_host_tha
 
 TEST_F(a_new_member, that_is_alone_and_stops_during_its_wait_still_handles_its_messages) {
   options_.nodes.may_be_seed = true;
-  nodes_.emplace(
-      std::vector<std::string>{"a"}, [](simulated_node&) {}, options_);
+  nodes_.emplace(std::vector<std::string>{"a"}, [](simulated_node&) {}, options_);
   const entities<page> trays{(*nodes_)["a"].system, (*nodes_)["a"].cluster, "trays"};
   trays.host<printer>("a", &printed_);
   trays.tell("1", {7});

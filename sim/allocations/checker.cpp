@@ -17,9 +17,8 @@ bool matches(const session::offered_object& object, const session::allocation_ta
 void checker::handle_offer(const session::offer& new_offer) {
   offer_ = new_offer;
   // Forgets the objects that are no longer offered.
-  std::erase_if(holders_, [this](const auto& entry) {
-    return server_states_for({entry.second, entry.first, {}}).empty();
-  });
+  std::erase_if(holders_,
+                [this](const auto& entry) { return server_states_for({entry.second, entry.first, {}}).empty(); });
   update_owners();
 }
 

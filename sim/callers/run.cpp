@@ -64,8 +64,7 @@ class callers_run {
         fmt::format("{} servers, {}, keep-majority {}", server_count_,
                     std::array{"calm", "rolling restart", "faults"}.at(static_cast<std::size_t>(weather_)),
                     settings.nodes.membership.keep_majority);
-    nodes_.emplace(
-        servers_, [this](simulated_node& node) { start_server(node); }, settings);
+    nodes_.emplace(servers_, [this](simulated_node& node) { start_server(node); }, settings);
   }
 
   run_outcome run() {

@@ -135,7 +135,7 @@ void replica_links::discover(replication::discover request) {
   const auto complete =
       strand_.guarded([this](std::uint64_t round) { service_->inbox().handle_discovery_complete(round); });
   const search_pointer round{new search{std::move(request.question)}, [complete](const search* ended) {
-                               complete(std::unique_ptr<const search> { ended } -> question.round);
+                               complete(std::unique_ptr<const search>{ended}->question.round);
                              }};
   for (const auto& known : request.known_replicas) {
     const auto machine = machine_at(registry::decode_replica_report(known.endpoints).value().published.internal);

@@ -86,7 +86,7 @@ replica_process::replica_process(const surroundings& around, const std::string& 
   keep_watching();
 }
 
-registry::kept_file replica_process::keep(bytes database::*file) {
+registry::kept_file replica_process::keep(bytes database::* file) {
   const auto save = [this, file](const bytes& content) {
     return write().map([&] { around_.disk.database.*file = content; });
   };

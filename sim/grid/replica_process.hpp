@@ -61,7 +61,7 @@ class replica_process final : private registry::listener,
  private:
   /// Blocks while the disk hangs.
   [[nodiscard]] result<void> write();
-  [[nodiscard]] registry::kept_file keep(bytes database::*file);
+  [[nodiscard]] registry::kept_file keep(bytes database::* file);
   [[nodiscard]] registry::trust_ports trust_ports();
   void keep_watching();
   void call_arbiter(arbiter::request request, const answer& done);

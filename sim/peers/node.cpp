@@ -161,10 +161,9 @@ void node::leave() {
 void node::withdraw_all(process& proc) {
   std::vector<gossip::registration> registrations;
   const gossip::origin_id self = proc.core->registrations().self();
-  proc.core->registrations().for_each_registration(self.node,
-                                                   [&](const gossip::shared_text& key, const gossip::entry& entry) {
-                                                     registrations.push_back({key, entry});
-                                                   });
+  proc.core->registrations().for_each_registration(
+      self.node,
+      [&](const gossip::shared_text& key, const gossip::entry& entry) { registrations.push_back({key, entry}); });
   for (const auto& registration : registrations) {
     if (proc.core->remove(registration.key, registration.entry)) {
       env_.checks.on_operation(index_, *proc.core, registration, /*removes=*/true);

@@ -195,8 +195,7 @@ void recovery::send_during_leave() {
   for (std::size_t k = 0; k < run_.settings().keys; ++k) run_.at(leaver).tell_by_listing(any_key{key_of(k)});
   // Before `leaver` leaves, let the messages that it has just sent pass through its receptionist and cluster node.
   const duration two_hops = 2 * run_.settings().hop_time_max;
-  static_cast<void>(step_until(
-      run_, [] { return false; }, two_hops, two_hops));
+  static_cast<void>(step_until(run_, [] { return false; }, two_hops, two_hops));
   run_.at(leaver).leave();
   const instant deadline = run_.clock().now() + departure_timeout(run_.settings());
   while (!registrations.empty() && run_.clock().now() < deadline && run_.at(leaver).is_running() &&
@@ -205,8 +204,7 @@ void recovery::send_during_leave() {
       const node_index from = run_.random().below(run_.size());
       if (from != leaver) run_.at(from).tell_by_listing(any_key{registrations.begin()->key}, run_.at(leaver).name());
     }
-    static_cast<void>(step_until(
-        run_, [] { return false; }, milliseconds{3}, milliseconds{3}));
+    static_cast<void>(step_until(run_, [] { return false; }, milliseconds{3}, milliseconds{3}));
   }
   static_cast<void>(wait_until([] { return false; }, message_checker::delivery_timeout));
   if (!wait_until([this] { return is_one_cluster() && listings_are_correct(); },

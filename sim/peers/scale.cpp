@@ -185,7 +185,7 @@ class large_cluster final : private network::receiver {
 /// Calls `make_change`, then runs until `counter` has risen by `expected` or `timeout` has passed. If
 /// `expected` is 0, it runs until the timeout.
 scale_phase measure_spread(large_cluster& simulated, std::string label, const std::function<void()>& make_change,
-                           std::uint64_t large_cluster::totals::*counter, std::uint64_t expected, duration timeout) {
+                           std::uint64_t large_cluster::totals::* counter, std::uint64_t expected, duration timeout) {
   scale_phase out;
   out.label = std::move(label);
   const large_cluster::totals before = simulated.counts();
@@ -214,8 +214,7 @@ scale_phase measure_spread(large_cluster& simulated, std::string label, const st
 
 /// Measures the idle traffic.
 scale_phase measure_idle(large_cluster& simulated, duration length) {
-  scale_phase out = measure_spread(
-      simulated, "nothing", [] {}, &large_cluster::totals::up, /*expected=*/0, length);
+  scale_phase out = measure_spread(simulated, "nothing", [] {}, &large_cluster::totals::up, /*expected=*/0, length);
   out.has_change = false;
   out.spread.clear();
   return out;
@@ -250,17 +249,14 @@ scale_report run_scale(const scale_options& settings) {
   out.phases.push_back(measure_idle(simulated, seconds{10}));
 
   const auto add_phase = [&](std::string label, const std::function<void()>& make_change,
-                             std::uint64_t totals::*counter, std::uint64_t expected) {
+                             std::uint64_t totals::* counter, std::uint64_t expected) {
     out.phases.push_back(measure_spread(simulated, std::move(label), make_change, counter, expected, minutes{2}));
     static_cast<void>(measure_idle(simulated, seconds{10}));
   };
-  add_phase(
-      "one registers", [&] { simulated.add(nodes / 2, "one-service"); }, &totals::registrations_seen, nodes);
+  add_phase("one registers", [&] { simulated.add(nodes / 2, "one-service"); }, &totals::registrations_seen, nodes);
   // The extra node has the index `nodes`. It reports each other node as up, and each of them reports it.
-  add_phase(
-      "one joins", [&] { simulated.start_later(nodes, duration{}); }, &totals::up, 2 * nodes);
-  add_phase(
-      "one leaves", [&] { simulated.leave(nodes); }, &totals::departed, nodes);
+  add_phase("one joins", [&] { simulated.start_later(nodes, duration{}); }, &totals::up, 2 * nodes);
+  add_phase("one leaves", [&] { simulated.leave(nodes); }, &totals::departed, nodes);
   const std::uint64_t lost_count = nodes / 10;
   const auto lose_a_tenth = [&] {
     for (node_index i = 0; i < lost_count; ++i) simulated.power_off(nodes - 1 - i * 10);

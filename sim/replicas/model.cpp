@@ -37,9 +37,7 @@ void model::apply(const catalog::change& change) {
           [&](const catalog::update_object& step) {
             object_proxies_[identity_of(step.proxy)] = content_of(step.proxy);
           },
-          [&](const catalog::remove_object& step) {
-            object_proxies_.erase({step.id.name, step.id.category});
-          },
+          [&](const catalog::remove_object& step) { object_proxies_.erase({step.id.name, step.id.category}); },
           [&](const catalog::set_adapter& step) {
             adapter_proxies_[step.id] = content_of(step.proxy);
             groups_of_adapters_[step.id] = step.replica_group;

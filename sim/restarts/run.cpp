@@ -21,8 +21,7 @@ class restarts_run {
     muster::testing::simulation_options settings{.seed = seed};
     settings.nodes.may_be_seed = defect_ != sabotage::seeds_do_not_wait;
     settings.nodes.membership.keep_majority = keeps_majority_;
-    nodes_.emplace(
-        seeds_, [](simulated_node&) {}, settings);
+    nodes_.emplace(seeds_, [](simulated_node&) {}, settings);
     nodes_->advance(3s);
     for (const std::string& name : seeds_) start_server((*nodes_)[name], {}, seen_);
     for (const std::string& name : workers_) {

@@ -216,7 +216,7 @@ int open_path(int dir_fd, const char* path, int flags, unsigned mode) {
   const bool truncates = file && (flags & O_TRUNC) != 0;
   if ((creates || truncates) && disk.count_event()) return -1;
   const auto fd = static_cast<int>(::syscall(SYS_openat, dir_fd, path, flags & ~(O_SYNC | O_DSYNC), mode));
-  struct stat info {};
+  struct stat info{};
   if (fd < 0 || ::fstat(fd, &info) != 0 || !S_ISREG(info.st_mode)) return fd;
   if (!file) file = disk.directory().create(*name);
   if (truncates) file->truncate(0);
@@ -315,7 +315,7 @@ std::optional<int> simulate_allocate(int fd, off_t offset, off_t length) {
     errno = ENOSPC;
     return -1;
   }
-  struct stat info {};
+  struct stat info{};
   if (::fstat(fd, &info) == 0 && info.st_size < offset + length && ::syscall(SYS_ftruncate, fd, offset + length) != 0) {
     return -1;
   }
@@ -473,7 +473,7 @@ int unlink(const char* path) noexcept {
 
 int fstatvfs(int fd, struct statvfs* out) noexcept {
   // Linux has no system call `fstatvfs`, so this calls `statvfs` with the path of `fd` in /proc.
-  struct stat info {};
+  struct stat info{};
   std::array<char, 64> path{};
   std::snprintf(path.data(), path.size(), "/proc/self/fd/%d", fd);
   const int status = ::fstat(fd, &info) == 0 ? ::statvfs(path.data(), out) : -1;

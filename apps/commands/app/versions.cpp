@@ -90,18 +90,16 @@ std::string rollback_text(const json::value& change, bool is_dry_run) {
 void show_history(const config::app_command_line& line, report& out) {
   registry_access access{line, ice::admin_client::purpose::for_reading};
   const auto& name = line.name;
-  const auto versions = access.connect().and_then([&](const grid_connection* grid) {
-    return grid->call_route("GET", {"applications", name, "versions"});
-  });
+  const auto versions = access.connect().and_then(
+      [&](const grid_connection* grid) { return grid->call_route("GET", {"applications", name, "versions"}); });
   if (!versions) return out.add_error(versions.error());
   out.add({{"name", api::to_json_text(name)}, {"versions", *versions}}, history_text(versions->as_array()));
 }
 
 void show_rollouts(const config::app_command_line& line, report& out) {
   registry_access access{line, ice::admin_client::purpose::for_reading};
-  const auto rollouts = access.connect().and_then([&](const grid_connection* grid) {
-    return grid->call_route("GET", {"rollouts"}, {{"app", line.name}});
-  });
+  const auto rollouts = access.connect().and_then(
+      [&](const grid_connection* grid) { return grid->call_route("GET", {"rollouts"}, {{"app", line.name}}); });
   if (!rollouts) return out.add_error(rollouts.error());
   out.add({{"name", api::to_json_text(line.name)}, {"rollouts", *rollouts}}, rollouts_text(rollouts->as_array()));
 }

@@ -39,8 +39,7 @@ constexpr auto words_of_values = std::to_array<std::pair<std::string_view, std::
 void offer_values(const CLI::Option& option, complete_word& plan) {
   // Split the option's placeholder into words, because it may have several, as in "[SERVER...] SIGNAL".
   auto text = value_name_of(option);
-  std::ranges::replace_if(
-      text, [](char c) { return c < 'A' || c > 'Z'; }, ' ');
+  std::ranges::replace_if(text, [](char c) { return c < 'A' || c > 'Z'; }, ' ');
   const auto parts = split_at(' ', text);
   for (const auto& [name, kind] : kinds_of_values) {
     if (std::ranges::count(parts, name) != 0) plan.kinds.push_back(kind);

@@ -22,7 +22,7 @@ void print_notice_and_end(int number) {
 
 interrupt_notice::interrupt_notice(std::string text) : text_{std::move(text)} {
   notice_text = text_.c_str();
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_handler = print_notice_and_end;
   for (std::size_t i = 0; i < signals.size(); ++i) {
     ::sigaction(signals.at(i), nullptr, &previous_.at(i));

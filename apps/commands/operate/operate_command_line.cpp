@@ -44,8 +44,7 @@ void add_parameters(CLI::App& parser, operate_command_line::pairs& to, const std
 
 /// Adds a flag that is sent as the query parameter of the same name.
 void add_switch(CLI::App& parser, operate_command_line::pairs& to, const std::string& option, const char* description) {
-  parser.add_flag_callback(
-      option, [&to, key = option.substr(2)] { to.emplace_back(key, "true"); }, description);
+  parser.add_flag_callback(option, [&to, key = option.substr(2)] { to.emplace_back(key, "true"); }, description);
 }
 
 void add_log_options(verb_parser& parser, operate_command_line& line) {

@@ -154,9 +154,8 @@ std::optional<result<void>> restart_by_master(const command_line& line, const ap
   parameters.emplace_back("rollout", id);
   rollout_follower follower{line.properties, {line.program, application, id, /*is_restart=*/true}};
   auto outcome = follower.await([&] {
-    auto pending = std::async(std::launch::async, [&] {
-      return registry.call("POST", {"rollouts", "restart"}, parameters);
-    });
+    auto pending =
+        std::async(std::launch::async, [&] { return registry.call("POST", {"rollouts", "restart"}, parameters); });
     while (pending.wait_for(std::chrono::milliseconds{250}) != std::future_status::ready) report.catch_up(registry, id);
     return pending.get().map([&](const auto&) { report.catch_up(registry, id); });
   });

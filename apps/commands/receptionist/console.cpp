@@ -340,10 +340,7 @@ void console::run(std::size_t line, const stop_actor& command) {
 
 void console::find(std::size_t line, const std::string& key, listing_callback on_listing) {
   self_->ask<any_listing>(
-      options_->local_receptionist.ref(),
-      [&](auto reply_to) {
-        return receptionist::find{any_key{key}, reply_to};
-      },
+      options_->local_receptionist.ref(), [&](auto reply_to) { return receptionist::find{any_key{key}, reply_to}; },
       find_timeout,
       [this, line, on_listing = std::move(on_listing)](const result<any_listing>& reply) {
         if (reply) {
@@ -355,9 +352,8 @@ void console::find(std::size_t line, const std::string& key, listing_callback on
 }
 
 void console::run(std::size_t line, const find_key& command) {
-  find(line, command.key, [this, line](const any_listing& listing) {
-    show_listing(listing, {{"answers", "find"}, {"line", line}});
-  });
+  find(line, command.key,
+       [this, line](const any_listing& listing) { show_listing(listing, {{"answers", "find"}, {"line", line}}); });
 }
 
 void console::run(std::size_t line, const subscribe_key& command) {
@@ -464,10 +460,7 @@ void console::begin_shutdown(console_result outcome) {
   // Send a dummy `find` as a barrier. The receptionist answers in order, so when this answer arrives, the console has
   // shown the receptionist's answers to all earlier commands.
   self_->ask<any_listing>(
-      options_->local_receptionist.ref(),
-      [](auto reply_to) {
-        return receptionist::find{any_key{}, reply_to};
-      },
+      options_->local_receptionist.ref(), [](auto reply_to) { return receptionist::find{any_key{}, reply_to}; },
       pending_answers_timeout,
       [this](const result<any_listing>&) {
         options_->node->leave([to = self_->self()] { to.tell(node_left{.is_for_shutdown = true}); });

@@ -286,8 +286,6 @@ void ask_request(const std::shared_ptr<kernel_state>& kernel, const actor_ref<Ta
 
 /// Something that can be asked in place of a ref, such as a router.
 template <typename T>
-concept ask_target = requires {
-  typename T::routee_type;
-};
+concept ask_target = requires { typename T::routee_type; };
 
 }  // namespace muster::actor_kernel

@@ -208,10 +208,7 @@ TEST_F(a_handler, is_not_made_of_a_released_function_whose_message_has_a_type_re
   };
   const auto store = env_.system.spawn<get>("", [](auto& /*self*/, const get& request) { request.sender.tell({7}); });
   static_assert(std::is_same_v<decltype(store), const actor_ref<get>>);
-  EXPECT_EQ(outcome_of(env_.system.ask<get::reply>(
-                           store, [](auto to) { return get{to}; }, 1s))
-                ->value,
-            7);
+  EXPECT_EQ(outcome_of(env_.system.ask<get::reply>(store, [](auto to) { return get{to}; }, 1s))->value, 7);
   EXPECT_EQ(ask(store, get{}).error().code, errc::incompatible);
 }
 

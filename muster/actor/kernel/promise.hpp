@@ -161,9 +161,7 @@ struct promise_for<awaitable<T>> {
 /// True for the return types of an actor's coroutines: `void` and `awaitable`. Coroutines with other return types
 /// belong to other libraries.
 template <typename Return>
-concept coroutine_return = requires {
-  typename promise_for<Return>::promise_type;
-};
+concept coroutine_return = requires { typename promise_for<Return>::promise_type; };
 
 template <typename T>
 inline constexpr bool is_view = false;

@@ -271,9 +271,7 @@ class function_actor final : public actor<M> {
 /// True if A can be constructed from these arguments. Unlike `std::is_constructible`, it allows a private destructor,
 /// because an actor is destroyed through its base class.
 template <typename A, typename... Args>
-concept made_from = requires {
-  new A(std::declval<Args>()...);
-};
+concept made_from = requires { new A(std::declval<Args>()...); };
 
 /// True if `spawn<M>(name, function)` makes an actor that answers by `return`. Earlier releases ignored the return
 /// value, even if M happened to have a member type `reply`. To keep such programs compiling, a function that returns
@@ -445,7 +443,9 @@ timer_id actor_context<M>::after(any_duration delay, M message) {
 }
 
 template <typename M>
-timer_id actor_context<M>::every(any_duration period, M message) requires std::copy_constructible<M> {
+timer_id actor_context<M>::every(any_duration period, M message)
+  requires std::copy_constructible<M>
+{
   return actor_kernel::start_periodic_timer<M>(cell_in_turn(), period, std::move(message));
 }
 

@@ -24,7 +24,7 @@ enum class path_role : std::uint8_t { target, ancestor };
 /// Checks the owner and mode of each directory and symbolic link in the path `whole`. An ancestor may be a sticky
 /// directory such as /tmp, because users can replace only their own entries there.
 result<void> check_trusted_writers(const std::filesystem::path& whole, path_role role) {
-  struct stat status {};
+  struct stat status{};
   ::stat("/", &status);
   const auto machine_root = status.st_uid;  // the owner of "/", which may not be 0 inside a user namespace
   // Check first that the path exists. That also rejects a loop of symbolic links, on which the recursion below would

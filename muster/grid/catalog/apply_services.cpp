@@ -35,8 +35,7 @@ void drop_check(registration& record, std::string_view id) {
 }
 
 void sort_checks(registration& record) {
-  std::ranges::sort(
-      record.checks, {}, [](const service_check& check) -> const auto& { return check.definition.id; });
+  std::ranges::sort(record.checks, {}, [](const service_check& check) -> const auto& { return check.definition.id; });
 }
 
 registration merged(const registration& existing, const register_instance& edit) {

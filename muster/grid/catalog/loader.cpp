@@ -65,17 +65,14 @@ result<void> loader::add_to(table target, std::uint64_t key, byte_view value) {
     case table::withdrawals:
       return decode_withdrawal(value).map([&](const auto& found) { services.withdrawals.put(found.adapter, found); });
     case table::external_hosts:
-      return decode_host(value).map([&](const auto& found) {
-        services.external_hosts.put(found.host.name, {hosted_of(found), key});
-      });
+      return decode_host(value).map(
+          [&](const auto& found) { services.external_hosts.put(found.host.name, {hosted_of(found), key}); });
     case table::tokens:
-      return decode_token(value).map([&](const auto& found) {
-        state_editor{state_}.tokens().put(found.hash, {found, key});
-      });
+      return decode_token(value).map(
+          [&](const auto& found) { state_editor{state_}.tokens().put(found.hash, {found, key}); });
     case table::rollout_log:
-      return decode_rollout_record(value).map([&](const auto& found) {
-        state_editor{state_}.rollouts().put(found->id, {found, key});
-      });
+      return decode_rollout_record(value).map(
+          [&](const auto& found) { state_editor{state_}.rollouts().put(found->id, {found, key}); });
     case table::versions:
       return read_version_row(key, value).map([&](former_version found) {
         auto& history = histories_[found.application_key];

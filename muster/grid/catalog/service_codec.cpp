@@ -83,8 +83,7 @@ bool needs_second_format(const service_edit& edit) {
 host_listing listing_of(const hosted& content) {
   host_listing out{*content.host};
   for (const auto& stored : content.instances) out.instances.push_back(*stored.value.content);
-  std::ranges::sort(
-      out.instances, {}, [](const registration& record) -> const auto& { return record.instance.id; });
+  std::ranges::sort(out.instances, {}, [](const registration& record) -> const auto& { return record.instance.id; });
   return out;
 }
 

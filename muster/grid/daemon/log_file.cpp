@@ -73,7 +73,7 @@ result<void> log_file::reopen() {
 
 result<void> log_file::make_room(std::size_t line_bytes) {
   // The size is read each time, because logrotate may have truncated the file.
-  struct stat status {};
+  struct stat status{};
   if (limits_.bytes_max == 0 || ::fstat(file_.get(), &status) != 0 || status.st_size == 0) return {};
   if (static_cast<std::uint64_t>(status.st_size) + line_bytes <= limits_.bytes_max) return {};
   const auto archive = next_archive_path(path_);

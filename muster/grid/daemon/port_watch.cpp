@@ -23,7 +23,7 @@ constexpr duration poll_interval_min = std::chrono::milliseconds{500};
 constexpr int poll_share_divisor = 50;
 
 std::uint64_t socket_number_of(int fd) {
-  struct stat status {};
+  struct stat status{};
   return ::fstat(fd, &status) == 0 ? status.st_ino : 0;
 }
 

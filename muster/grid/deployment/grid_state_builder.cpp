@@ -19,8 +19,7 @@ catalog::ref<Record> make_record(Args&&... args) {
 
 // Replaces averages that are not finite with -1 (unknown). Nodes are sorted by load, and NaN would break the order.
 node_protocol::load_averages sanitize_load(node_protocol::load_averages load) {
-  std::ranges::replace_if(
-      load, [](float average) { return !std::isfinite(average); }, -1.0F);
+  std::ranges::replace_if(load, [](float average) { return !std::isfinite(average); }, -1.0F);
   return load;
 }
 

@@ -34,7 +34,7 @@ result<void> append_token_line(const std::string& path, std::string line) {
 
 void token_file::refresh() {
   if (path_.empty()) return;
-  struct stat status {};
+  struct stat status{};
   if (::stat(path_.c_str(), &status) != 0) status.st_size = -1;
   const decltype(stamp_) stamp{static_cast<std::int64_t>(status.st_ino), status.st_size, status.st_ctim.tv_sec,
                                status.st_ctim.tv_nsec};

@@ -12,8 +12,7 @@ void add_unless_set(descriptor::communicator_plan& communicator, const std::stri
 }
 
 std::string on_one_line(std::string text) {
-  std::ranges::replace_if(
-      text, [](char c) { return c == '\n' || c == '\r'; }, ' ');
+  std::ranges::replace_if(text, [](char c) { return c == '\n' || c == '\r'; }, ' ');
   return text;
 }
 

@@ -102,10 +102,8 @@ registry_data to_registry_data(const catalog::state& state, const proxy_text_cod
   std::ranges::sort(out.applications, {}, [](const IceGrid::ApplicationInfo& info) { return info.descriptor.name; });
   std::ranges::sort(out.objects, {}, &object_data::proxy);
   std::ranges::sort(out.adapters, {}, &adapter_data::id);
-  std::ranges::sort(
-      out.services, {}, [](const auto& service) -> const auto& { return service.instance.id; });
-  std::ranges::sort(
-      out.external_hosts, {}, [](const auto& listing) -> const auto& { return listing.host.name; });
+  std::ranges::sort(out.services, {}, [](const auto& service) -> const auto& { return service.instance.id; });
+  std::ranges::sort(out.external_hosts, {}, [](const auto& listing) -> const auto& { return listing.host.name; });
   return out;
 }
 

@@ -16,8 +16,7 @@ void remove_from_load_order(property_map& properties, std::string_view plugin) {
   const auto order = properties.find("Ice.PluginLoadOrder");
   if (order == properties.end()) return;
   std::string names = fmt::format(" {} ", order->second);
-  std::ranges::replace_if(
-      names, [](char c) { return c == ',' || c == '\t'; }, ' ');
+  std::ranges::replace_if(names, [](char c) { return c == ',' || c == '\t'; }, ' ');
   if (const auto offset = names.find(fmt::format(" {} ", plugin)); offset != std::string::npos) {
     order->second = names.erase(offset, plugin.size() + 1);
   }

@@ -23,7 +23,7 @@ json::object map_json(const std::map<std::string, Value>& values, Convert conver
 
 /// Returns a JSON object in which each value is keyed by its `name`. If two values have the same name, the later wins.
 template <typename Value, typename Convert>
-json::object keyed_by_name_json(const std::vector<Value>& values, std::string Value::*name, Convert convert) {
+json::object keyed_by_name_json(const std::vector<Value>& values, std::string Value::* name, Convert convert) {
   json::object out;
   for (const Value& value : values) out[to_json_text(value.*name)] = convert(value);
   return out;

@@ -60,9 +60,8 @@ void answer_on_front_end(const call& asked, std::function<json::value()> make) {
 void with_replicas(const call& asked, std::function<void(json::array)> use) {
   asked.replica.service.publisher().list_replicas(
       [asked, use = std::move(use)](auto views, const replication::status& status) {
-        std::ranges::sort(views, {}, [&](const auto& view) {
-          return std::pair{view.name != status.master_name, view.name};
-        });
+        std::ranges::sort(views, {},
+                          [&](const auto& view) { return std::pair{view.name != status.master_name, view.name}; });
         json::array replicas;
         for (const auto& view : views) replicas.emplace_back(describe_replica(asked, view, status));
         use(std::move(replicas));

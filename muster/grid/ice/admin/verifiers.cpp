@@ -66,9 +66,7 @@ void call_verifier(const Start& start, verdict_done done) {
   const auto shared_done = std::make_shared<const verdict_done>(std::move(done));
   try {
     start(
-        [shared_done](bool is_allowed, std::string reason) {
-          (*shared_done)(verdict{is_allowed, std::move(reason)});
-        },
+        [shared_done](bool is_allowed, std::string reason) { (*shared_done)(verdict{is_allowed, std::move(reason)}); },
         [shared_done](const std::exception_ptr& exception) { report_exception(exception, *shared_done); });
   } catch (const Ice::Exception&) {
     report_exception(std::current_exception(), *shared_done);

@@ -67,7 +67,7 @@ bool can_switch_users() {
 /// Whether this process is also root outside its user namespace. The uid map shows only the parent namespace. So this
 /// also checks the owner of a kernel file, which is the machine's root however deeply the namespaces are nested.
 bool is_root_outside() {
-  struct stat file {};
+  struct stat file{};
   if (::geteuid() != 0) return false;
   const auto maps_root = [](const id_range& range) { return range.inside == 0 && range.outside == 0; };
   return std::ranges::any_of(mapped_users(), maps_root) || (::stat("/proc/version", &file) == 0 && file.st_uid == 0);
@@ -113,7 +113,7 @@ std::optional<account> own_account() {
 }
 
 std::string owner_of_file(const std::string& path) {
-  struct stat status {};
+  struct stat status{};
   return ::lstat(path.c_str(), &status) == 0 ? look_up_account(::getpwuid_r, status.st_uid).value_or(account{}).name
                                              : "";
 }

@@ -42,7 +42,7 @@ std::optional<process_exit> reap(pid_t pid) {
 }  // namespace
 
 result<int> child_reaper::start() {
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_handler = on_child_signal;
   action.sa_flags = SA_RESTART | SA_NOCLDSTOP;
   if (child_event() < 0 || ::sigaction(SIGCHLD, &action, nullptr) != 0) {

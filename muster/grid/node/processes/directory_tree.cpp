@@ -53,7 +53,7 @@ result<void> chown_recursively(const directory& folder, uid_t old_owner, const a
   for (const std::string& name : *entries) {
     const file_descriptor entry = folder.open_file(name, O_PATH);
     if (!entry && errno == ENOENT) continue;
-    struct stat status {};
+    struct stat status{};
     if (!entry || ::fstat(entry.get(), &status) != 0) return folder.failure("open", name);
     // Do not change the owner of another user's hard-linked file, because it may also exist outside this directory.
     const bool is_foreign = status.st_nlink > 1 && status.st_uid != old_owner;
@@ -76,7 +76,7 @@ result<void> remove_tree(const directory& parent, const std::string& name, const
 }
 
 result<void> chown_tree(const directory& top, const account& owner) {
-  struct stat status {};
+  struct stat status{};
   if (::fstat(top.fd(), &status) != 0) return top.failure("open", "");
   if (status.st_uid == owner.user && status.st_gid == owner.group) return {};
   return chown_recursively(top, status.st_uid, owner, /*depth=*/0);

@@ -18,7 +18,7 @@ constexpr std::uint64_t environment_file_bytes_max = std::uint64_t{512} << 10U;
 /// Whether `file` is directly in `folder`, and only the node's user can write there. Another user with write access
 /// could plant a link to any file.
 bool is_in_trusted_directory(const std::filesystem::path& folder, const std::filesystem::path& file) {
-  struct stat status {};
+  struct stat status{};
   return !folder.empty() && file == folder / file.filename() && ::stat(folder.c_str(), &status) == 0 &&
          status.st_uid == ::geteuid() && (status.st_mode & (S_IWGRP | S_IWOTH)) == 0;
 }

@@ -61,7 +61,7 @@ std::optional<std::set<std::string>> sockets_of(pid_t pid) {
   if (auto found = read_sockets(*process_dir)) return found;
   // Retry as the process's owner. In a container, root usually lacks CAP_SYS_PTRACE, and then only the owner may read
   // the links in /proc/<pid>/fd.
-  struct stat status {};
+  struct stat status{};
   if (::geteuid() != 0 || ::fstat(process_dir->fd(), &status) != 0) return std::nullopt;
   const file_user_guard as_owner{{/*name=*/"", status.st_uid, status.st_gid}};
   return read_sockets(*process_dir);

@@ -41,7 +41,7 @@ descriptor::node_facts machine_facts(std::string node_name, const std::filesyste
 }
 
 node_protocol::load_averages machine_load() {
-  struct sysinfo info {};
+  struct sysinfo info{};
   ::sysinfo(&info);
   const auto average = [&](int period) { return static_cast<float>(info.loads[period]) / (1U << SI_LOAD_SHIFT); };
   return {average(0), average(1), average(2)};

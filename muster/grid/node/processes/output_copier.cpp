@@ -125,7 +125,7 @@ class copier_loop {
 
     void reopen_if_gone() {
       if (journal) journal->reopen_if_gone();
-      struct stat model {};
+      struct stat model{};
       if (path.empty() || is_at(path, file) || ::fstat(file.get(), &model) != 0) return;
       if (auto fresh = open_output_file(path, model)) {
         file = std::move(fresh);
@@ -165,7 +165,7 @@ class copier_loop {
   /// Returns the requested journal. Reuses an open one, because a program's stdout and stderr share one journal.
   std::shared_ptr<output_journal> journal_for(const journal_fields& wanted, int file) const {
     const std::filesystem::path path{wanted.path.data()};
-    struct stat model {};
+    struct stat model{};
     if (path.empty() || ::fstat(file, &model) != 0) return nullptr;
     for (const auto& known : targets_) {
       if (known.journal && known.journal->path() == path) return known.journal;

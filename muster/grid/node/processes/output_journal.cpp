@@ -39,7 +39,7 @@ output_journal::output_journal(std::filesystem::path path, std::uint64_t bytes_m
 
 void output_journal::open() {
   auto file = open_output_file(path_, model_);
-  struct stat status {};
+  struct stat status{};
   if (!file || ::fstat(file.get(), &status) != 0) return;
   char last = '\n';
   if (status.st_size != 0) std::ignore = ::pread(file.get(), &last, 1, status.st_size - 1);
@@ -55,7 +55,7 @@ void output_journal::reopen_if_gone() {
 }
 
 void output_journal::rotate() {
-  struct stat status {};
+  struct stat status{};
   if (bytes_max_ == 0 || ::fstat(file_.get(), &status) != 0) return;
   if (std::cmp_less(status.st_size, open_line_of_ ? 2 * bytes_max_ : bytes_max_)) return;
   if (open_line_of_) {

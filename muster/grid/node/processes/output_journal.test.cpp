@@ -14,7 +14,7 @@ namespace {
 class journal_file : public ::testing::Test {
  protected:
   [[nodiscard]] output_journal open(std::uint64_t bytes_max = 0) const {
-    struct stat model {};
+    struct stat model{};
     ::stat(scratch_.path().c_str(), &model);
     return {scratch_.path() / "s.lines", bytes_max, model};
   }

@@ -41,7 +41,7 @@ void output_limiter::follow(const std::string& server) {
     const auto logs = directory::open_or_make(output_directory_);
     for (const auto& name : {server + ".out", server + ".err"}) {
       auto file = logs ? logs->open_file(name, O_RDWR) : file_descriptor{};
-      struct stat status {};
+      struct stat status{};
       if (!file || ::fstat(file.get(), &status) != 0 || !S_ISREG(status.st_mode) || status.st_nlink > 1) continue;
       held_[name] = {std::move(file)};
     }
@@ -58,7 +58,7 @@ void output_limiter::forget(const std::string& server) {
 
 void output_limiter::recover_moved_output(const std::string& name, held_file& held) const {
   const auto path = std::filesystem::path{output_directory_} / name;
-  struct stat status {};
+  struct stat status{};
   if (is_at(path, held.file) || ::fstat(held.file.get(), &status) != 0) return held.size_when_gone.reset();
   const off_t start = std::min(held.size_when_gone.value_or(status.st_size), status.st_size);
   // `sendfile` does not support O_APPEND, so clear that flag and seek to the end instead.
@@ -86,7 +86,7 @@ void output_limiter::look() {
 }
 
 bool output_limiter::limit(const directory& logs, const std::string& name) const {
-  struct stat status {};
+  struct stat status{};
   // Skip files with several hard links, because such a link may lead to another user's file.
   const auto is_too_large = [&] {
     return S_ISREG(status.st_mode) && status.st_nlink == 1 && std::cmp_greater(status.st_size, bytes_max_);

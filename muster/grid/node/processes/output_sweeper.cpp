@@ -45,7 +45,7 @@ void output_sweeper::sweep() {
     const auto server = server_of_output(name);
     if (!check_file_name(server)) continue;
     if (const auto folder = servers_.open_child(server); folder || folder.error().code != errc::not_found) continue;
-    struct stat status {};
+    struct stat status{};
     if (::fstatat(logs->fd(), name.c_str(), &status, AT_SYMLINK_NOFOLLOW) != 0 || !S_ISREG(status.st_mode)) continue;
     if (wall_clock_ms() / 1000 - status.st_mtime > kept_time_.count()) ::unlinkat(logs->fd(), name.c_str(), 0);
   }

@@ -10,7 +10,7 @@ namespace muster::os {
 
 std::uint64_t mark_for(const directory& servers, const std::string& server) {
   rlimit locks{};
-  struct stat status {};
+  struct stat status{};
   if (::getrlimit(RLIMIT_LOCKS, &locks) != 0 || locks.rlim_max != RLIM_INFINITY) return 0;
   if (::fstat(servers.fd(), &status) != 0) return 0;
   // Hash the server's path with FNV-1a. Include the inode, to distinguish two containers that use the same path.

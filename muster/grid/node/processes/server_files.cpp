@@ -69,7 +69,7 @@ result<void> install_database(const directory& server_dir, const descriptor::dat
 
 /// Returns the directory's owner, who should also own its new files. Returns nothing unless this process runs as root.
 std::optional<account> inherited_owner(const directory& server_dir) {
-  struct stat status {};
+  struct stat status{};
   if (::geteuid() != 0 || ::fstat(server_dir.fd(), &status) != 0) return std::nullopt;
   return account{/*name=*/"", status.st_uid, status.st_gid};
 }
@@ -112,7 +112,7 @@ result<void> server_files::erase(const std::string& server, const std::string& s
 }
 
 result<void> server_files::move_to_trash(const directory& parent, const std::string& name) const {
-  struct stat status {};
+  struct stat status{};
   if (::fstatat(parent.fd(), name.c_str(), &status, AT_SYMLINK_NOFOLLOW) != 0) {
     return errno == ENOENT ? result<void>{} : parent.failure("delete", name);
   }

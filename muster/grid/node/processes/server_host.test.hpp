@@ -31,7 +31,7 @@ inline void put_file(const std::filesystem::path& file, std::string_view text = 
 }
 
 inline struct stat status_of(const std::filesystem::path& file) {
-  struct stat status {};
+  struct stat status{};
   EXPECT_EQ(::lstat(file.c_str(), &status), 0) << file;
   return status;
 }

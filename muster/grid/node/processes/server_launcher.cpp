@@ -81,7 +81,7 @@ result<file_descriptor> server_launcher::open_output(const descriptor::server_pl
   }
   // The server also opens the file itself if it is not a regular file, or has several hard links. A hard link may lead
   // to another user's file, whose owner must not be changed below.
-  struct stat status {};
+  struct stat status{};
   if (!out || ::fstat(out.get(), &status) != 0 || !S_ISREG(status.st_mode) || status.st_nlink > 1) {
     return file_descriptor{};
   }
@@ -180,7 +180,7 @@ result<void> server_launcher::check_paths(const descriptor::server_plan& plan,
   std::optional<file_user_guard> guard;
   if (user) guard.emplace(*user);
   const std::filesystem::path folder = plan.working_directory.empty() ? "." : plan.working_directory;
-  struct stat status {};
+  struct stat status{};
   if (::stat((folder / ".").c_str(), &status) != 0) {
     return fail(errc::unavailable, "cannot change to the working directory '{}'{}: {}", folder.string(), as_user,
                 system_message(errno));

@@ -101,9 +101,8 @@ void node_registry::await_active(std::string id, locator::activation_candidates 
 }
 
 void node_registry::set_disabled_by_import(std::vector<std::string> servers) {
-  strand_.post([this, servers = std::move(servers)] {
-    tracker_->set_disabled_by_import({servers.begin(), servers.end()});
-  });
+  strand_.post(
+      [this, servers = std::move(servers)] { tracker_->set_disabled_by_import({servers.begin(), servers.end()}); });
 }
 
 void node_registry::set_update_style(deployment::update_style style) {

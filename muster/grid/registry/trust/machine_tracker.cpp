@@ -25,7 +25,7 @@ void machine_tracker::handle_replica(const std::string& name, const trust::peer&
 }
 
 void machine_tracker::note_call(const std::string& name, const trust::peer& origin,
-                                std::string trust::machine_record::*host, const std::string& daemon) {
+                                std::string trust::machine_record::* host, const std::string& daemon) {
   auto record = table_.get(name);
   record.was_server |= origin.certificate.is_server;
   record.newest_certificate_ms = std::max(record.newest_certificate_ms, origin.certificate.made_ms);

@@ -40,7 +40,7 @@ class machine_tracker {
   [[nodiscard]] instant next_deadline() const noexcept { return is_saved_ ? instant_never : next_save_at_; }
 
  private:
-  void note_call(const std::string& name, const trust::peer& origin, std::string trust::machine_record::*host,
+  void note_call(const std::string& name, const trust::peer& origin, std::string trust::machine_record::* host,
                  const std::string& daemon);
   void note_departed_programs(const catalog::state& stored);
   void note_forgotten(const replica_list& replicas);

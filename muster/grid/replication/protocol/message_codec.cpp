@@ -273,10 +273,8 @@ void get(byte_reader& in, rejoin& out) {
 // the names of its known replicas (only in a `describe`), and its `evidence`.
 
 template <typename Message>
-concept handshake_message = requires(Message content) {
-  content.from;
-}
-&&!std::is_same_v<Message, opened> && !std::is_same_v<Message, rejoin>;
+concept handshake_message =
+    requires(Message content) { content.from; } && !std::is_same_v<Message, opened> && !std::is_same_v<Message, rejoin>;
 
 void put(byte_writer& out, const evidence& shown) {
   out.u8(shown.has_active_slaves ? 1 : 0);

@@ -80,7 +80,7 @@ void mark_backed_up(const std::filesystem::path& database) {
 }
 
 std::int64_t time_of_last_backup(const std::filesystem::path& database) {
-  struct stat status {};
+  struct stat status{};
   return ::stat((database / backup_mark).c_str(), &status) == 0 ? status.st_mtime : 0;
 }
 

@@ -73,7 +73,7 @@ result<file_descriptor> lock_out_stock(const std::filesystem::path& directory) {
   const std::filesystem::path name = directory / "icedb.lock";
   file_descriptor fd{::open(name.c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, lock_mode)};
   if (!fd) return failure_to(fmt::format("open the lock file '{}'", name.string()), errno);
-  struct flock whole_file {};
+  struct flock whole_file{};
   whole_file.l_type = F_RDLCK;
   if (::fcntl(fd.get(), F_OFD_SETLK, &whole_file) == 0) return fd;
   if (errno != EAGAIN && errno != EACCES) return failure_to(fmt::format("lock '{}'", name.string()), errno);
@@ -85,7 +85,7 @@ result<file_descriptor> lock_out_stock(const std::filesystem::path& directory) {
 
 /// Creates the directory if its parent exists. Returns whether the directory existed before.
 result<bool> make_directory(const std::filesystem::path& path) {
-  struct stat status {};
+  struct stat status{};
   if (::stat(path.c_str(), &status) == 0) {
     if (!S_ISDIR(status.st_mode)) {
       return fail(errc::invalid_argument, "'{}' is a file, but the database needs a directory", path.string());

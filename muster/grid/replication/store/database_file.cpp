@@ -108,7 +108,7 @@ bytes database_file::identity() const { return file_identity(env_.file()); }
 result<std::uint64_t> database_file::finish(const std::filesystem::path& kept_as) {
   if (auto committed = outcome_of(txn_.commit()); !committed) return fail(std::move(committed).error());
   const auto final_name = directory_ / "data.mdb";
-  struct stat status {};
+  struct stat status{};
   if (::stat(final_name.c_str(), &status) == 0) {
     (void)!::fchown(env_.file(), status.st_uid, status.st_gid);
     (void)::fchmod(env_.file(), status.st_mode & ACCESSPERMS);

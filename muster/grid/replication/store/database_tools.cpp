@@ -191,7 +191,7 @@ file_owner owner_for(const std::filesystem::path& directory) {
   if (!path.has_filename()) {
     path = path.parent_path();  // The path ended with a slash.
   }
-  struct stat file_status {};
+  struct stat file_status{};
   if (::stat(path.c_str(), &file_status) != 0 && ::stat(path.parent_path().c_str(), &file_status) != 0) {
     return {::geteuid(), ::getegid()};
   }

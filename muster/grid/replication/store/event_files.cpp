@@ -60,7 +60,7 @@ void event_file_writer::index_appended(std::size_t byte_count) {
 
 // False if no file is open, if the open file is full, or if an operator has deleted it (it then has no hard links).
 bool event_file_writer::has_room() const {
-  struct stat status {};
+  struct stat status{};
   return file_ && ::fstat(file_.get(), &status) == 0 && status.st_nlink > 0 &&
          std::cmp_less(status.st_size, file_bytes_max_);
 }
@@ -168,7 +168,7 @@ void event_file_reader::use_file(std::uint64_t number, std::ifstream file) {
   const auto path = directory_ / event_file_name(number);
   file_number_ = number;
   file_ = std::move(file);
-  struct stat status {};
+  struct stat status{};
   inode_at_open_ = ::stat(path.c_str(), &status) == 0 ? status.st_ino : 0;
   std::error_code ignored;
   write_time_at_open_ = std::filesystem::last_write_time(path, ignored);
@@ -183,7 +183,7 @@ bool event_file_reader::has_log_restarted_in(std::uint64_t number) {
     return !std::filesystem::exists(directory_ / event_file_name(file_number_), ignored) &&
            std::filesystem::last_write_time(directory_ / event_file_name(number), ignored) > write_time_at_open_;
   }
-  struct stat status {};
+  struct stat status{};
   if (::stat((directory_ / event_file_name(number)).c_str(), &status) != 0) return false;
   file_.clear();
   return status.st_ino != inode_at_open_ || status.st_size < file_.tellg();

@@ -453,7 +453,7 @@ bool lmdb_store::grow_map(std::uint64_t pages_end) {
 
 int lmdb_store::preallocate_file(std::uint64_t pages_end) {
   if (pages_end <= file_pages_) return 0;
-  struct stat file_status {};
+  struct stat file_status{};
   if (::fstat(env_.file(), &file_status) != 0) return errno;
   const auto length = static_cast<std::uint64_t>(file_status.st_size);
   file_pages_ = length / page_bytes_;
@@ -494,7 +494,7 @@ int lmdb_store::diagnose_write(int status, std::uint64_t pages_needed) {
 }
 
 std::uint64_t lmdb_store::disk_free_bytes() const noexcept {
-  struct statvfs disk {};
+  struct statvfs disk{};
   if (::fstatvfs(env_.file(), &disk) != 0) return 0;
   return std::uint64_t{disk.f_bavail} * disk.f_frsize;
 }
@@ -535,7 +535,7 @@ void lmdb_store::refresh_usage(std::uint64_t pages_written) {
     static_cast<void>(count_free_pages(free_pages_));
   }
   const std::uint64_t high_water = env_.high_water_pages();
-  struct stat file_status {};
+  struct stat file_status{};
   storage_usage current;
   {
     const std::lock_guard lock{usage_mutex_};

@@ -10,7 +10,7 @@
 namespace muster::os {
 
 std::uint32_t file_system_type(int fd) noexcept {
-  struct statfs status {};
+  struct statfs status{};
   return ::fstatfs(fd, &status) == 0 ? static_cast<std::uint32_t>(status.f_type) : 0;
 }
 

@@ -276,7 +276,7 @@ result<void> page_reader::read_headers(const std::filesystem::path& file) {
   const auto first = read_commit_header(/*offset=*/0);
   const auto second = first ? read_commit_header(first->free_list.page_bytes) : std::nullopt;
   if (!reads_) return reads_;
-  struct stat status {};
+  struct stat status{};
   if (::fstat(file_.get(), &status) != 0) return storage_failure(errno, fmt::format("cannot read '{}'", file.string()));
   file_bytes_ = static_cast<std::uint64_t>(status.st_size);
   if (file_bytes_ == 0) return fail(errc::corrupt, "it is empty");

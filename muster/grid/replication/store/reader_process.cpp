@@ -16,7 +16,7 @@ namespace {
 /// Whether another process has locked this byte of LMDB's lock file. Each process that opens the database locks byte 0,
 /// and each reader also locks the byte whose offset is its process id.
 bool is_byte_locked(const file_descriptor& file, off_t offset) {
-  struct flock range {};
+  struct flock range{};
   range.l_type = F_WRLCK;
   range.l_start = offset;
   range.l_len = 1;

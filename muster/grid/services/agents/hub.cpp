@@ -86,12 +86,8 @@ result<void> hub::receive(const std::string& agent, session& from, byte_view con
                    ready_.messages.push_back({{link}, encode(live_agents{directory_.names_heard()})});
                  },
                  [&](farewell&) { directory_.handle_farewell(agent); },
-                 [&](http_call& call) {
-                   ready_.forwarded.push_back({link, std::move(call)});
-                 },
-                 [&](http_cancel& cancel) {
-                   ready_.forwarded.push_back({link, cancel});
-                 },
+                 [&](http_call& call) { ready_.forwarded.push_back({link, std::move(call)}); },
+                 [&](http_cancel& cancel) { ready_.forwarded.push_back({link, cancel}); },
                  [&](services::wake_request& wanted) { ready_.wakes.push_back(std::move(wanted)); },
                  [&](auto& request) { feed_.handle(link, request); },
              },

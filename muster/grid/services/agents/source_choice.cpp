@@ -125,9 +125,9 @@ std::map<link_id, std::uint64_t> source_choice::confirmers(instant now) const {
 
 bool source_choice::awaits_confirmer(instant now) const {
   if (now >= source_is_new_until_) return false;
-  return now < may_return_until_ || std::ranges::any_of(replicas_, [&](const auto& entry) {
-           return is_heard(entry.first) && !can_serve(entry.second, now);
-         });
+  return now < may_return_until_ ||
+         std::ranges::any_of(
+             replicas_, [&](const auto& entry) { return is_heard(entry.first) && !can_serve(entry.second, now); });
 }
 
 instant source_choice::confirmers_due_at(instant now) const {

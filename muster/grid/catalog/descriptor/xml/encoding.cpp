@@ -90,8 +90,7 @@ void blank_out_declaration(std::string& text) {
   const std::string_view declaration = find_declaration(text);
   if (declaration.empty()) return;
   const auto begin = text.begin() + (declaration.data() - text.data());
-  std::replace_if(
-      begin, begin + std::ssize(declaration), [](char byte) { return byte != '\n' && byte != '\r'; }, ' ');
+  std::replace_if(begin, begin + std::ssize(declaration), [](char byte) { return byte != '\n' && byte != '\r'; }, ' ');
 }
 
 }  // namespace
