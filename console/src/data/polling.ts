@@ -1,5 +1,5 @@
 // Polls the data that the event stream does not carry: details, logs, events and counters.
-import { useEffect, useRef, useState } from "react";
+import { useEffect, useEffectEvent, useRef, useState } from "react";
 import { call, pause, sentenceOf } from "./client";
 
 /** Returns true to run again without a pause. */
@@ -8,11 +8,10 @@ type Step = (signal: AbortSignal) => Promise<boolean | void>;
 /** Repeats the step that `begin` makes, and begins anew when `subject` changes. Returns why the last step failed. */
 export function usePolling(subject: string, pauseMs: number, begin: () => Step): string | undefined {
   const [failure, setFailure] = useState<string>();
-  const latest = useRef(begin);
-  latest.current = begin;
+  const makeStep = useEffectEvent(begin);
   useEffect(() => {
     const stop = new AbortController();
-    const step = latest.current();
+    const step = makeStep();
     void (async () => {
       while (!stop.signal.aborted) {
         try {
@@ -34,7 +33,9 @@ export function usePolling(subject: string, pauseMs: number, begin: () => Step):
 export function useAnswer<Answer>(target: string, revision?: unknown): { answer?: Answer; failure?: string } {
   const [answer, setAnswer] = useState<Answer>();
   const wanted = useRef(revision);
-  wanted.current = revision;
+  useEffect(() => {
+    wanted.current = revision;
+  }, [revision]);
   const failure = usePolling(target, revision === undefined ? 800 : 200, () => {
     let shown: unknown;
     return async (signal) => {

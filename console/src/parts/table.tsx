@@ -32,7 +32,7 @@ const spareRows = 20;
 /** A table with up to this many rows wraps its cells, because it need not leave rows out. */
 const wrappingRowsMax = 200;
 
-function useRowsInSight(body: RefObject<HTMLElement>, total: number): [number, number] {
+function useRowsInSight(body: RefObject<HTMLElement | null>, total: number): [number, number] {
   const [first, setFirst] = useState(0);
   useEffect(() => {
     const measure = (): void => setFirst(Math.floor(-(body.current?.getBoundingClientRect().top ?? 0) / rowPx));

@@ -12,7 +12,7 @@ export const capitalised = (text: string): string => text.charAt(0).toUpperCase(
 export const spoken = (identifier: string): string => capitalised(identifier.replaceAll("_", " "));
 
 /** Removes a terminal's colour and cursor codes from a program's output, including an unfinished one at its end. */
-// eslint-disable-next-line no-control-regex
+// oxlint-disable-next-line no-control-regex
 export const withoutColours = (output: string): string => output.replace(/\x1b(\[[0-?]*)?[ -/]*([0-~]|$)/g, "");
 
 /** Whether each word of the query is somewhere in the text. */

@@ -1,4 +1,4 @@
-import { type FormEvent, type ReactElement, useState } from "react";
+import { type ReactElement, type SubmitEvent, useState } from "react";
 import { call, forgetLogin, keepLogin, sentenceOf } from "../data/client";
 import type { Caller } from "../data/types";
 import { Failure } from "../parts/layout";
@@ -15,7 +15,7 @@ export const Waiting = ({ failure }: { failure?: string }): ReactElement => (
 
 export function Login({ onAccepted }: { onAccepted: (caller: Caller) => void }): ReactElement {
   const [failure, setFailure] = useState<string>();
-  const submit = (event: FormEvent<HTMLFormElement>): void => {
+  const submit = (event: SubmitEvent<HTMLFormElement>): void => {
     event.preventDefault();
     const inputs = new FormData(event.currentTarget);
     keepLogin(inputs.get("user") as string, inputs.get("secret") as string);

@@ -135,8 +135,8 @@ export function Shell({ caller, ...session }: Session & { caller: Caller }): Rea
   }, []);
   if (!grid) return <Waiting failure={lostAt && "The replica does not answer."} />;
   return (
-    <GridContext.Provider value={grid}>
-      <NoticeContext.Provider value={notify}>
+    <GridContext value={grid}>
+      <NoticeContext value={notify}>
         <div className="shell">
           <Sidebar {...session} />
           <div>
@@ -154,7 +154,7 @@ export function Shell({ caller, ...session }: Session & { caller: Caller }): Rea
             </p>
           ))}
         </div>
-      </NoticeContext.Provider>
-    </GridContext.Provider>
+      </NoticeContext>
+    </GridContext>
   );
 }
