@@ -17,7 +17,7 @@ RELEASED = SOURCES / "tests/released"
 # The pages of the manual may move, although the list of 0.4.0 has them.
 MANUAL = "share/doc/muster/docs/"
 
-PROJECT = """cmake_minimum_required(VERSION 3.25)
+PROJECT = """cmake_minimum_required(VERSION 4.4)
 project(users LANGUAGES CXX)
 function(check_targets release)
   file(STRINGS ${RELEASED}/${release}/targets.txt targets)
@@ -67,6 +67,13 @@ add_executable(eighth ${RELEASED}/0.7.0/program.cpp)
 target_link_libraries(eighth PRIVATE muster::actors)
 add_executable(ninth ${RELEASED}/0.8.0/program.cpp)
 target_link_libraries(ninth PRIVATE muster::actors)
+find_package(muster 0.9 REQUIRED COMPONENTS arbiter client registry)
+file(GLOB sources ${RELEASED}/0.9.0/*.cpp)
+foreach(source IN LISTS sources)
+  cmake_path(GET source STEM name)
+  add_executable(0.9.0-${name} ${source})
+  target_link_libraries(0.9.0-${name} PRIVATE muster::actors)
+endforeach()
 """
 
 
@@ -134,6 +141,36 @@ class ReleasedProgramsTest(unittest.TestCase):
     def test_the_program_of_0_8_0_runs(self):
         self.assertEqual(run(self.built("ninth")), "done\n")
 
+    def test_the_program_of_0_9_0_runs(self):
+        self.assertEqual(run(self.built("0.9.0-program")), "done\n")
+
+    def test_the_programs_in_the_guide_to_actors_of_0_9_0_print_what_the_guide_shows(self):
+        self.assertEqual(run(self.built("0.9.0-actors-1")), "30 cents are left\nthere are only 30 cents\n")
+        self.assertEqual(run(self.built("0.9.0-actors-2")), "6\n")
+
+    def test_the_program_in_the_readme_of_0_9_0_lists_its_own_node(self):
+        self.enterContext(Program(self.built("0.9.0-readme-1"), "--name", "anna")).wait_line("^anna can greet$")
+
+    def test_a_guest_of_0_9_0_calls_the_greeter_of_the_guide(self):
+        guest, greeter = self.built("0.9.0-clusters-1"), self.built("0.9.0-receptionist-1")
+        address = f"127.0.0.1:{free_port()}"
+        self.enterContext(Program(greeter, "--listen", address)).wait_line("^Hello, world$")
+        self.assertEqual(run(guest, "--seed", address), "Hello, guest\n")
+
+    def test_the_batch_job_of_0_9_0_delivers_its_input_to_the_printer_of_the_guide(self):
+        batch_job, program = self.built("0.9.0-clusters-2"), self.built("0.9.0-receptionist-2")
+        address = f"127.0.0.1:{free_port()}"
+        printer = self.enterContext(Program(program, "--listen", address))
+        printer.wait_line("^a test page$")
+        job = self.enterContext(Program(batch_job, "--seed", address))
+        job.write_line("a letter")
+        job.end_input()
+        self.assertEqual(job.wait_end(), 0, job.errors)
+        printer.wait_line("^a letter$")
+
+    def test_the_clerk_of_0_9_0_finds_its_printer(self):
+        self.enterContext(Program(self.built("0.9.0-receptionist-3"))).wait_line("^/user/laser prints an invoice$")
+
     def test_the_program_of_0_2_0_links_with_the_pkg_config_module_muster_arbiter(self):
         """test_packages.py links the other modules: muster-actors, muster and muster-registry."""
         self.assertEqual(run(self.linked_by_pkg_config("third", "muster-arbiter")), "done\n")
@@ -145,7 +182,7 @@ class ReleasedProgramsTest(unittest.TestCase):
         headers = {header for file in RELEASED.glob("*/headers.txt") for header in file.read_text().split()}
         source = self.build / "headers.cpp"
         source.write_text("".join(f"#include <{header}>\n" for header in sorted(headers)))
-        run(os.environ["MUSTER_CXX"], "-std=c++20", "-M", "-DICE_CPP11_MAPPING", f"-I{self.prefix}/include",
+        run(os.environ["MUSTER_CXX"], "-std=c++23", "-M", "-DICE_CPP11_MAPPING", f"-I{self.prefix}/include",
             f"-I{self.prefix}/include/muster/slice", source)
 
     def test_every_other_released_path_outside_the_manual_is_installed(self):
