@@ -9,7 +9,7 @@ import time
 import unittest
 
 from support.debian import BUILD, copy_debian, in_tree, run, write_files
-from support.grid import wait_until
+from support.grid import MUSTER, wait_until
 from support.privileges import IS_ROOT
 from support.systemd import BOOT_PACKAGES, BootedMachine
 
@@ -169,7 +169,7 @@ class PackageTest(UnitTests, MachineTest):
         folder = cls.make_folder()
         dependencies = set()
         variables = {"0.3.0": "MUSTER_RELEASED_0_3", "0.4.0": "MUSTER_RELEASED_0_4", "0.5.0": "MUSTER_RELEASED_0_5",
-                     "0.6.0": "MUSTER_RELEASED_0_6", "0.7.0": "MUSTER_RELEASED_0_7", "0.8.0": "MUSTER_RELEASED"}
+                     "0.6.0": "MUSTER_RELEASED_0_6", "0.7.0": "MUSTER_RELEASED_0_7", "0.9.0": "MUSTER_RELEASED"}
         released = {version: pathlib.Path(os.environ[variable]).parents[1] for version, variable in variables.items()}
         for name, build in {"new": BUILD, **released}.items():
             run("cpack", "--config", build / "CPackConfig.cmake", "-B", folder / name,
@@ -209,7 +209,7 @@ class PackageTest(UnitTests, MachineTest):
         self.assertIn(version, self.machine.run("muster nodes list"))
         self.install_unattended("/root/new.deb")
         self.machine.run(f"systemctl reload {AGENT}")
-        self.assertEqual(self.machine.run(f"/proc/{pids[0]}/exe --version"), "muster 0.9.0")
+        self.assertEqual(self.machine.run(f"/proc/{pids[0]}/exe --version"), run(MUSTER, "--version").strip())
         wait_until(lambda: self.machine.run("muster servers list").count(" active ") == 2, "the agent has them again")
         self.assertEqual(self.pids(), pids)
         self.assertEqual(self.machine.run(f"cat /etc/default/{AGENT}"), f"OPTIONS={OPTIONS}")
@@ -229,8 +229,8 @@ class PackageTest(UnitTests, MachineTest):
     def test_an_upgrade_from_0_7_0_keeps_all_pids(self):
         self.check_that_an_upgrade_keeps_all_pids("0.7.0")
 
-    def test_an_upgrade_from_0_8_0_keeps_all_pids(self):
-        self.check_that_an_upgrade_keeps_all_pids("0.8.0")
+    def test_an_upgrade_from_0_9_0_keeps_all_pids(self):
+        self.check_that_an_upgrade_keeps_all_pids("0.9.0")
 
     def test_a_purge_ends_the_programs_of_a_dead_agent(self):
         self.start_agent()

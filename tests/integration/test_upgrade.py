@@ -1,7 +1,7 @@
 """Rolling upgrades of a cluster and of a registry, from the latest release (`RELEASED`) to this build (`MUSTER`).
 
 Subclasses repeat the tests with each release from 0.7.0 (`RELEASED_0_7`) back to 0.2.0 (`RELEASED_0_2`).
-Earlier releases are covered by what they stored and sent: see test_stored_data*.py.
+The other releases are covered by what they stored and sent: see test_stored_data*.py.
 """
 
 import os
