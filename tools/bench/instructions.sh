@@ -3,6 +3,7 @@
 count_instructions() {
   local commit=$latest_release released operation kind now before
   released=build/bench/release-${commit:0:8}
+  setup released
   mkdir -p "$released"
   extract_released "$commit" "$released"
   cp -pRT bench/instructions "$released/instructions"

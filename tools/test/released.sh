@@ -1,6 +1,6 @@
 # Builds the programs of earlier releases, for the upgrade tests. ./dev sources this file.
 
-latest_release=0f5bc666d2f37fa10c15e347510f3061cbd229ce # 0.8.0
+latest_release=1922d36d0f7c401a34a0b24f57e56d394eb8679a # 0.9.0
 
 # Sets a variable to the path of each released program, unless the variable is already set.
 need_released_programs() {
@@ -36,12 +36,12 @@ extract_released() { # extract_released COMMIT FOLDER
   git archive "$1" | tar -x -C "$2"
 }
 
-# The program's speed does not matter, so it is not optimised. An interrupted build goes on where it was, because the
-# extracted files always have the time of their commit.
+# The program's speed does not matter, so it is not optimised. Debian's own clang builds it, because the releases were
+# written for that. An interrupted build goes on where it was, because the extracted files have the time of their commit.
 build_released() { # build_released COMMIT FOLDER
   local commit=$1 folder=$2 programs=(muster)
   extract_released "$commit" "$folder"
-  setup clang
+  setup released
   # test_systemd.py makes the release's package, which has manual pages from 0.4.0 on.
   [ ! -e "$folder/apps/write_man_pages.cpp" ] || programs+=(muster_man_pages)
   run_logged "Configuring the release ${commit:0:8}" build/log/configure-released.log \
