@@ -127,7 +127,7 @@ result<command> parse_help(const verb_parser& muster, std::span<const std::strin
 
 std::vector<std::string> after_word(const std::string& word, std::span<const std::string> rest) {
   std::vector<std::string> words{word};
-  words.insert(words.end(), rest.begin(), rest.end());
+  words.append_range(rest);
   return words;
 }
 
@@ -165,7 +165,7 @@ result<command> parse_command(const verb_parser& verb, std::span<const std::stri
   if (name == "ping") return as_command(parse_ping(rest));
   if (name == "version") return as_command(parse_verb("muster version", declare_version, rest));
   MUSTER_INVARIANT(name == "completion", "each command of the tree has a parser");
-  return completion_script(rest).map([](auto text) { return command{show_text{std::move(text)}}; });
+  return completion_script(rest).transform([](auto text) { return command{show_text{std::move(text)}}; });
 }
 
 }  // namespace

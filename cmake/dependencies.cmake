@@ -1,6 +1,16 @@
-# Everything comes from Debian's packages (tools/packages.txt). Ice and LMDB have no CMake package there.
+# The libraries come from Debian's packages (tools/packages.txt). Ice and LMDB have no CMake package there.
 
 include(muster_require)
+
+if(MUSTER_REGISTRY AND MUSTER_CONSOLE AND NOT MUSTER_CORES_ONLY)
+  find_program(NPM_PROGRAM npm)
+  execute_process(COMMAND node --version OUTPUT_VARIABLE node_version OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
+  string(REGEX REPLACE "^v" "" node_version "${node_version}")
+  if(NOT NPM_PROGRAM OR NOT node_version VERSION_GREATER_EQUAL 26)
+    message(FATAL_ERROR "The console needs Node.js 26 or later with npm on the PATH, so install that, or build without "
+        "the console with -DMUSTER_CONSOLE=OFF.")
+  endif()
+endif()
 
 find_package(Threads REQUIRED)
 find_package(OpenSSL 3 QUIET)
@@ -30,9 +40,6 @@ if(TARGET Boost::headers AND (NOT Boost_VERSION OR NOT boost_is_installed))
   set(Boost_FOUND TRUE)
 endif()
 
-include(muster_expected)
-muster_find_expected(expected_FOUND)
-
 # The default Boost of Debian 12 is too old, so its packages need a version in their names.
 cmake_host_system_information(RESULT codename QUERY DISTRIB_VERSION_CODENAME)
 set(boost_suffix -dev)
@@ -42,7 +49,6 @@ endif()
 
 muster_require(Boost_FOUND "Boost 1.81 or later (only its headers)" libboost${boost_suffix} libboost-devel)
 muster_require(fmt_FOUND fmt libfmt-dev fmt)
-muster_require(expected_FOUND tl::expected libexpected-dev cpp-expected)
 muster_require(OPENSSL_FOUND "OpenSSL 3 or later" libssl-dev openssl)
 
 include(muster_ice)
@@ -73,14 +79,6 @@ if(MUSTER_REGISTRY)
     muster_require(${name}_FOUND ${module} ${package})
   endforeach()
   pkg_check_modules(SYSTEMD IMPORTED_TARGET libsystemd)
-
-  if(NOT MUSTER_CORES_ONLY)
-    find_program(ESBUILD_PROGRAM esbuild)
-    muster_require(ESBUILD_PROGRAM "esbuild, for the console (or: npm install -g esbuild)" esbuild)
-    find_path(NODE_MODULES_DIR react-dom/package.json PATH_SUFFIXES share/nodejs lib/node_modules)
-    muster_require(NODE_MODULES_DIR "React, for the console (or: npm install -g react@18 react-dom@18)"
-        "node-react node-react-dom")
-  endif()
 endif()
 
 if(MUSTER_TESTS)

@@ -26,9 +26,9 @@ endif()
 cmake_path(APPEND MUSTER_PC_LIBDIR "\${prefix}" ${CMAKE_INSTALL_LIBDIR}) # an absolute path replaces the prefix
 cmake_path(APPEND MUSTER_PC_INCLUDEDIR "\${prefix}" ${CMAKE_INSTALL_INCLUDEDIR})
 
-# Boost and tl::expected have no .pc files.
+# Boost has no .pc file.
 set(MUSTER_PC_INCLUDES "")
-foreach(folder IN LISTS Boost_INCLUDE_DIRS TL_EXPECTED_INCLUDE_DIR)
+foreach(folder IN LISTS Boost_INCLUDE_DIRS)
   if(folder AND NOT folder IN_LIST CMAKE_CXX_IMPLICIT_INCLUDE_DIRECTORIES)
     string(APPEND MUSTER_PC_INCLUDES " -I\"${folder}\"")
   endif()
@@ -95,7 +95,7 @@ configure_package_config_file(packaging/musterConfig.cmake.in packaging/musterCo
                               INSTALL_DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/muster)
 write_basic_package_version_file(packaging/musterConfigVersion.cmake COMPATIBILITY SameMajorVersion)
 install(FILES ${PROJECT_BINARY_DIR}/packaging/musterConfig.cmake ${PROJECT_BINARY_DIR}/packaging/musterConfigVersion.cmake
-              cmake/muster_expected.cmake
+              cmake/muster_compiler.cmake
         DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/muster COMPONENT dev)
 
 if(MUSTER_REGISTRY)

@@ -128,7 +128,7 @@ function(muster_folder)
   set_target_properties(${target} PROPERTIES EXPORT_NAME ${public_name})
   target_include_directories(${target} PUBLIC
       $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}> $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
-  target_compile_features(${target} PUBLIC cxx_std_20)
+  target_compile_features(${target} PUBLIC cxx_std_23)
   muster_link_folders(${target} DEPENDS ${arg_DEPENDS})
   target_link_libraries(${target} PUBLIC ${arg_LIBRARIES} PRIVATE $<BUILD_INTERFACE:muster_warnings>)
   # A program may link the library of actors into a shared library. Calls within it need not be replaceable.

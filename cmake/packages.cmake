@@ -48,7 +48,7 @@ set(CPACK_DEBIAN_DEV_PACKAGE_NAME libmuster-dev)
 set(CPACK_DEBIAN_DEV_PACKAGE_SECTION libdevel)
 # A program with actors needs the packages in dev_depends. A program that links muster::runtime or the registry's
 # libraries also needs those in dev_recommends.
-set(dev_depends pkg-config libssl-dev libfmt-dev libexpected-dev "libboost1.81-dev | libboost1.83-dev")
+set(dev_depends pkg-config libssl-dev libfmt-dev "libboost1.81-dev | libboost1.83-dev")
 set(dev_recommends
     libzeroc-ice-dev libspdlog-dev liblmdb-dev libxxhash-dev libexpat1-dev libcrypt-dev libsystemd-dev
     libcurl4-openssl-dev libre2-dev "prometheus-cpp-dev | libprometheus-cpp-dev"
@@ -59,5 +59,8 @@ set(CPACK_COMPONENT_RUNTIME_DESCRIPTION
     "A master and its replicas tell programs where services are: over DNS, Consul's
 HTTP interface, and the locator of Ice 3.7. Agents and nodes start and watch
 the programs.")
-set(CPACK_COMPONENT_DEV_DESCRIPTION "Static libraries, headers and Slice of Muster.")
+set(CPACK_COMPONENT_DEV_DESCRIPTION
+    "Static libraries, headers and Slice of Muster. They are C++23, and need GCC 16
+or later, or clang 22 or later with the standard library of that GCC. Debian's
+own compilers are too old, so this package depends on none.")
 include(CPack)

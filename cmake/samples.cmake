@@ -14,10 +14,6 @@ foreach(page README docs/guide/receptionist docs/guide/actors docs/guide/cluster
       continue()
     endif()
     math(EXPR number "${number} + 1")
-    if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
-      # This is the form that the guide gives for g++ 12.
-      string(REGEX REPLACE "auto ([a-z]+) = co_await ([^;]*);" "auto \\1 = \\2; co_await \\1;" source "${source}")
-    endif()
     set(target sample-${page_name}-${number})
     set(on_demand ${MUSTER_ON_DEMAND})
     if(target STREQUAL "sample-README-1")

@@ -78,15 +78,8 @@ target_compile_options(muster_warnings INTERFACE
     -Wno-unused-parameter # Ice's dispatch passes an Ice::Current to every operation
     $<$<CXX_COMPILER_ID:GNU>:-Wduplicated-cond -Wlogical-op>)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # These warnings are false alarms. GCC 12 raises them inside std::string and std::variant, especially in instrumented
-  # code.
-  target_compile_options(muster_warnings INTERFACE
-      -Wno-restrict -Wno-maybe-uninitialized -Wno-array-bounds -Wno-stringop-overflow -Wno-stringop-overread
-      -Wno-dangling-pointer -Wno-free-nonheap-object)
-endif()
-if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
-  # clang 14 does not see that a generic lambda calls a member through "this".
-  target_compile_options(muster_warnings INTERFACE -Wno-unused-lambda-capture)
+  # GCC 16 raises this warning falsely, inside the standard library's code that it has inlined.
+  target_compile_options(muster_warnings INTERFACE -Wno-maybe-uninitialized)
 endif()
 if(MUSTER_WERROR)
   target_compile_options(muster_warnings INTERFACE -Werror)

@@ -1,6 +1,6 @@
 # Links Muster as your own project would. This file builds inside Muster's tree, or alone against an installed Muster
 # (cmake -S examples -B build -DCMAKE_PREFIX_PATH=...). Each NAME.cpp becomes the program example-NAME.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 if(NOT TARGET muster::actors)
   project(muster_examples LANGUAGES CXX)
   find_package(muster REQUIRED OPTIONAL_COMPONENTS arbiter client)

@@ -50,17 +50,16 @@ class cart : public muster::actor_of<add_item> {
   cart(std::string key, std::string file) : key_{std::move(key)}, file_{std::move(file)} {}
 
   void on_start(context& self) override {
-    auto rows = self.run_blocking(query, file_, "SELECT name FROM items WHERE cart = ? ORDER BY position", texts{key_});
-    co_await rows;  // messages wait until the cart has its items
-    items_ = *rows;
+    // Messages wait until the cart has its items.
+    items_ = *co_await self.run_blocking(query, file_, "SELECT name FROM items WHERE cart = ? ORDER BY position",
+                                         texts{key_});
   }
 
   muster::awaitable<std::string> receive(context& self, add_item message) {
     // Store first, then answer. While this process was paused, another node may have taken over the cart and added
     // an item. Then this insert violates the primary key, and this actor fails.
-    auto stored = self.run_blocking(query, file_, "INSERT INTO items VALUES (?, ?, ?)",
-                                    texts{key_, std::to_string(items_.size()), message.name});
-    co_await stored;
+    co_await self.run_blocking(query, file_, "INSERT INTO items VALUES (?, ?, ?)",
+                               texts{key_, std::to_string(items_.size()), message.name});
     items_.push_back(std::move(message.name));
     co_return fmt::format("{} (on {})", fmt::join(items_, ", "), self.self().address().node.name);
   }

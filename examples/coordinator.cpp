@@ -49,8 +49,7 @@ class client : public muster::actor_of<tick> {
   void on_start(context& self) override { self.every(100ms, tick{}); }
 
   void receive(context& self, tick) {
-    auto answer = self.ask(tickets_, ticket_request{last_number_}, 2s);
-    co_await answer;
+    const auto answer = co_await self.ask(tickets_, ticket_request{last_number_}, 2s);
     if (!answer) co_return;  // the request may have been lost with the coordinator's node
     last_number_ = answer->number;
     print_line("ticket {} from {}", answer->number, answer->node_name);

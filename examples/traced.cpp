@@ -56,8 +56,7 @@ int main(int argc, char** argv) {
   if (words == std::vector<std::string>{"orders"}) {
     node.offer(orders_key,
                [stock = node.service(stock_key)](auto& self, order wanted) -> muster::awaitable<std::string> {
-                 auto shelf = self.ask(stock, reserve{wanted.article}, self.time_left());
-                 co_await shelf;
+                 const auto shelf = co_await self.ask(stock, reserve{wanted.article}, self.time_left());
                  if (!shelf) co_return muster::fail(shelf.error());
                  co_return fmt::format("{} comes from shelf {}", wanted.article, *shelf);
                });

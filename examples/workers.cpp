@@ -43,8 +43,7 @@ class boss : public muster::actor_of<muster::listing<job>> {
  private:
   void run_jobs(context& self) {
     while (jobs_started_ < job_count_) {
-      auto done = run_job(self, ++jobs_started_);
-      co_await done;
+      co_await run_job(self, ++jobs_started_);
       if (++jobs_done_ < job_count_) continue;
       print_line("all jobs are done, by {} workers", worker_names_.size());
       node_.stop();
@@ -54,8 +53,7 @@ class boss : public muster::actor_of<muster::listing<job>> {
   // A job may run twice, if its worker fails just before answering. Squaring twice does no harm.
   muster::awaitable<void> run_job(context& self, std::int64_t number) {
     while (true) {
-      auto answer = self.ask(node_.service(worker_key), job{number}, 1s);
-      co_await answer;
+      const auto answer = co_await self.ask(node_.service(worker_key), job{number}, 1s);
       if (answer) {
         print_line("job {}: {} by {}", number, answer->value, answer->node_name);
         worker_names_.insert(answer->node_name);

@@ -171,7 +171,7 @@ result<curl::http_response> agent_client::await_answer(const api::request& asked
   const auto call = [&](const std::stop_token& stop) {
     auto request = call_for(asked);
     request.interruption = stop;
-    return curl::call_url(request).map_error([&](const error& cause) {
+    return curl::call_url(request).transform_error([&](const error& cause) {
       if (cause.code != errc::outcome_unknown) return cause;
       return error{cause.code, fmt::format("the agent at {} has not answered: {}", url_, cause.message)};
     });
@@ -275,7 +275,7 @@ result<grid_address> find_grid(std::string_view program, const property_argument
     // Reject an invalid locator early. `parse_proxy` cannot read every proxy that Ice accepts, so let an unreadable one
     // pass if it has an option such as ` -h`.
     const auto parsed = config::parse_proxy(locator);
-    if (!locator.empty() && (parsed ? parsed->endpoints.empty() : locator.find(" -") == std::string::npos)) {
+    if (!locator.empty() && (parsed ? parsed->endpoints.empty() : !locator.contains(" -"))) {
       return fail(ice::explain_bad_locator(locator));
     }
     return found;

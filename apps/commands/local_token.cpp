@@ -34,7 +34,7 @@ bool has_foreign_listener(std::int64_t port, uid_t owner) {
 
 std::string read_local_token(const std::string& file, std::int64_t port) {
   const bool has_known_name = file.ends_with("/admin-token") || file.ends_with("/root-token");
-  if (!file.starts_with('/') || !has_known_name || file.find('\0') != std::string::npos) return {};
+  if (!file.starts_with('/') || !has_known_name || file.contains('\0')) return {};
   const os::file_descriptor in{::open(file.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
   struct stat status{};
   if (!in || ::fstat(in.get(), &status) != 0 || !S_ISREG(status.st_mode)) return {};

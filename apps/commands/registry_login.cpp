@@ -89,7 +89,7 @@ const result<grid_address>& registry_login::address() {
 }
 
 result<const ice::admin_client*> registry_login::client() {
-  return open().map([](const auto& current) { return &std::as_const(current->client); });
+  return open().transform([](const auto& current) { return &std::as_const(current->client); });
 }
 
 result<api::response> registry_login::call(const api::request& asked) {
@@ -100,7 +100,7 @@ result<api::response> registry_login::call(const api::request& asked) {
 result<std::shared_ptr<registry_login::session>> registry_login::open() {
   const std::lock_guard lock{mutex_};
   if (session_) return *session_;
-  return session_.emplace(log_in().map([this](ice::admin_client&& client) {
+  return session_.emplace(log_in().transform([this](ice::admin_client&& client) {
     return std::make_shared<session>(std::move(client), address()->timeouts);
   }));
 }

@@ -16,7 +16,7 @@ inline constexpr const char* timeout_property = "Muster.Command.Timeout";
   if (!argument.starts_with("--")) return std::nullopt;
   const std::size_t equals = argument.find('=');
   std::string name = argument.substr(2, equals == std::string::npos ? equals : equals - 2);
-  if (name.find('.') == std::string::npos) return std::nullopt;
+  if (!name.contains('.')) return std::nullopt;
   return std::pair{std::move(name), equals == std::string::npos ? std::string{"1"} : argument.substr(equals + 1)};
 }
 

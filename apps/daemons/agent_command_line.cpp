@@ -131,7 +131,7 @@ result<agent_command_line> parse_agent_command_line(std::string_view program, st
   declare_agent(verb, line);
   if (auto status = parse_daemon_arguments(verb, line, arguments); !status) return fail(status.error());
   if (line.requested != agent_command_line::action::run) return line;
-  return check_combination(line).map([&] { return line; });
+  return check_combination(line).transform([&] { return line; });
 }
 
 std::string agent_help(std::string_view program) { return help_of(program, declare_agent); }

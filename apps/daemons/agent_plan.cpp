@@ -239,7 +239,7 @@ result<std::string> default_data_folder() {
 std::string_view transport_of(const agent_plan& plan) { return plan.options.tls.empty() ? "tcp" : "ssl"; }
 
 std::string ice_endpoint_of(const agent_plan& plan, const std::string& host, std::uint16_t port) {
-  return fmt::format("{} -h {} -p {}", transport_of(plan), host.find(':') == host.npos ? host : '"' + host + '"', port);
+  return fmt::format("{} -h {} -p {}", transport_of(plan), host.contains(':') ? '"' + host + '"' : host, port);
 }
 
 /// The address at which a server agent finds its own replica. The user may have `given` it another port.
@@ -366,7 +366,7 @@ bool has_moved(const agent_plan& plan) {
   const auto source = default_bind_of(plan.servers);
   // Ignore a change of the address family. IPv6 often outlasts a short loss of IPv4, but the agent would never switch
   // back, and its programs may not listen on IPv6.
-  const auto is_version_6 = [](const std::string& address) { return address.find(':') != std::string::npos; };
+  const auto is_version_6 = [](const std::string& address) { return address.contains(':'); };
   return source && *source != plan.options.bind && is_version_6(*source) == is_version_6(plan.options.bind);
 }
 

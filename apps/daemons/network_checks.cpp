@@ -38,7 +38,7 @@ result<void> check_own_host(const configured_host& own, const config::property_m
   }
   if (own.needs == host_need::one_address && std::ranges::any_of(*addresses, os::may_be_own_address)) return {};
   for (const auto& address : *addresses) {
-    const auto* family = address.find(':') == std::string::npos ? "Ice.IPv4" : "Ice.IPv6";
+    const auto* family = address.contains(':') ? "Ice.IPv6" : "Ice.IPv4";
     const bool is_disabled = own.needs == host_need::all_addresses && config::value_of(properties, family) == "0";
     // Do not wait for ::1. If it is missing, the machine has no IPv6 at all.
     if (is_disabled || address == "::1" || os::may_be_own_address(address)) continue;

@@ -106,7 +106,7 @@ result<node_command_line> parse_node_command_line(std::string_view program, std:
   node_command_line line{{}, std::move(deploy)};
   verb_parser verb{std::string{program}};
   declare_node(verb, line);
-  return parse_daemon_arguments(verb, line, rest).map([&] { return line; });
+  return parse_daemon_arguments(verb, line, rest).transform([&] { return line; });
 }
 
 std::string node_help(std::string_view program) { return help_of(program, declare_node); }

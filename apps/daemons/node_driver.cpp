@@ -321,7 +321,7 @@ void node_driver::perform(const grid_node::remote_call& call) {
 
 void node_driver::perform(const grid_node::check_port& call, const call_answer& finish) {
   checks_.run(call.check, [this, call, finish](const result<void>& outcome) {
-    if (!outcome || !call.wants_warning) return finish(outcome.map([] { return std::string{}; }));
+    if (!outcome || !call.wants_warning) return finish(outcome.transform([] { return std::string{}; }));
     auto address = call.listed_address.value_or("");
     if (call.listed_address && address.empty() && settings_.agent) {
       address = settings_.agent->address;
@@ -336,7 +336,7 @@ void node_driver::perform(const grid_node::check_port& call, const call_answer& 
 void node_driver::perform(const grid_node::read_error_output& call, const call_answer& finish) {
   inspector_.read_error_output(
       call, settings_.allows_root, [finish](const result<node_protocol::inspection_result>& read) {
-        finish(read.map([](const auto& lines) { return std::get<node_protocol::file_chunk>(lines).text; }));
+        finish(read.transform([](const auto& lines) { return std::get<node_protocol::file_chunk>(lines).text; }));
       });
 }
 

@@ -445,7 +445,7 @@ result<void> check_node_configuration(const configuration& next, const config::s
   if (!parsed) return fail(parsed.error());
   const auto& agent = parsed->settings.agent;
   if (!agent) return {};
-  return agent_runtime::read_definition_folder(*agent).map([](const auto&) {});
+  return agent_runtime::read_definition_folder(*agent).transform([](const auto&) {});
 }
 
 }  // namespace muster::apps

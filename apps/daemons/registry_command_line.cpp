@@ -67,7 +67,7 @@ result<registry_command_line> parse_registry_command_line(std::string_view progr
   registry_command_line line;
   verb_parser verb{std::string{program}};
   declare_registry(verb, line);
-  return parse_daemon_arguments(verb, line, arguments).map([&] { return line; });
+  return parse_daemon_arguments(verb, line, arguments).transform([&] { return line; });
 }
 
 std::string registry_help(std::string_view program) { return help_of(program, declare_registry); }

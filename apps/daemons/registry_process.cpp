@@ -85,7 +85,7 @@ front_end::password_verifier to_password_verifier(const std::shared_ptr<ice::per
   if (!verifier) return {};
   const auto check = [verifier](const std::string& user, const std::string& password, const auto& done) {
     verifier->check(user, password, /*context=*/{}, [done](const result<ice::verdict>& verdict) {
-      done(verdict.map([](const ice::verdict& given) { return given.is_allowed; }));
+      done(verdict.transform([](const ice::verdict& given) { return given.is_allowed; }));
     });
   };
   return {check, verifier->accepts_all()};
@@ -183,7 +183,7 @@ result<std::string> replica_storage::save(const replication::save_tail& tail) {
   if (const auto marked = tail.needs_decision ? os::mark_undecided(file) : result<void>{}; !marked) {
     return fail(marked.error());
   }
-  return os::save_file(file, tail.content).map([&] { return file.string(); });
+  return os::save_file(file, tail.content).transform([&] { return file.string(); });
 }
 
 result<std::vector<std::string>> replica_storage::find_undecided() {

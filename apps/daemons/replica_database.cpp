@@ -20,7 +20,7 @@ result<void> check_rows_decode(const os::data_directory& directory, const config
   if (!database || (database->digest() && !start.initialise_from_replica)) return {};
   catalog::loader rows;
   auto decoded = database->read_rows(std::bind_front(&catalog::loader::add, &rows)).and_then([&] {
-    return rows.finish().map([](const catalog::state&) {});
+    return rows.finish().transform([](const catalog::state&) {});
   });
   return !decoded && decoded.error().code == errc::corrupt ? decoded : database->pages().check_reads();
 }
@@ -121,12 +121,12 @@ result<std::string> save_beside_database(const os::data_directory& directory, co
       outcome = take(row->table, row->key, row->value.value());
     return outcome;
   });
-  return size.map([&](std::uint64_t) { return folder.string(); });
+  return size.transform([&](std::uint64_t) { return folder.string(); });
 }
 
 result<registry::kept_file> open_kept_file(const os::data_directory& directory, const char* name, event_log& log) {
   const os::state_file file{directory.path() / name};
-  return file.load(log).map([&](const envelope::opened& found) {
+  return file.load(log).transform([&](const envelope::opened& found) {
     return registry::kept_file{found.content, std::bind_front(&os::state_file::save, file)};
   });
 }

@@ -147,7 +147,7 @@ int run_agent(std::string_view program, const std::vector<std::string>& argument
   line->start.warns_of_security = false;  // the startup banner already has the security warnings
   const auto load = [&](agent_plan& adapted) {
     return load_daemon_configuration(line->properties, config::daemon_kind::node, line->start, [&](const auto& given) {
-      return consider_properties(adapted, given).map([&] {
+      return consider_properties(adapted, given).transform([&] {
         auto own = properties_of(adapted, given);
         warn_of_unused_agent_options(*line, own, given);
         return own;

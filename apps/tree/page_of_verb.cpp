@@ -100,9 +100,9 @@ command_page page_of(const verb_parser& verb) {
   }
   add_verb_sections(verb, sections);
   add_option_sections(verb, sections);
-  sections.insert(sections.end(), manual.sections.begin(), manual.sections.end());
+  sections.append_range(manual.sections);
   if (!manual.examples.empty()) {
-    const bool is_one_line = manual.examples.find('\n') == std::string::npos;
+    const bool is_one_line = !manual.examples.contains('\n');
     sections.push_back(
         {.title = is_one_line ? "Example" : "Examples", .code = with_program(manual.examples, page.name)});
   }

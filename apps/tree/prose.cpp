@@ -10,7 +10,7 @@ namespace muster::config {
 namespace {
 
 bool is_code_word(std::string_view word) {
-  const bool is_property = word.find('.') != word.npos && (word.starts_with("Ice") || word.starts_with("Muster"));
+  const bool is_property = word.contains('.') && (word.starts_with("Ice") || word.starts_with("Muster"));
   return word.starts_with('-') || word.starts_with("cluster.") || is_property ||
          word.find_first_of("<*_$~{/=") != word.npos;
 }

@@ -65,7 +65,7 @@ std::string markdown_entries(const std::vector<page_entry>& entries, const std::
       others.push_back(fmt::format("[`{}`](#{})", entry.term, page_name(first->second)));
     }
   }
-  others.insert(others.end(), links.begin(), links.end());
+  others.append_range(links);
   if (others.empty()) return markdown_table(own);
   return markdown_table(own) + markdown_paragraph(fmt::format("Also: {}.", fmt::join(others, ", ")));
 }
@@ -83,7 +83,7 @@ std::string markdown_parameters(const command_page& page, explanations& explaine
       const auto title = in_lower_case(section.title);
       links.push_back(fmt::format("[{}](#{})", title, page_name(title)));
     }
-    if (has_parameters(section)) entries.insert(entries.end(), section.entries.begin(), section.entries.end());
+    if (has_parameters(section)) entries.append_range(section.entries);
   }
   return markdown_entries(entries, page.name, explained, links);
 }

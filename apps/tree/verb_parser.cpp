@@ -85,7 +85,7 @@ result<std::string> verb_parser::read(std::span<const std::string> arguments) {
                                          has_operands ? "no further argument" : "only options", full_name_);
   auto status = parse_options(*this, full_name_, std::move(options), stray_message);
   if (status && finish_) status = finish_();
-  return status.map([] { return std::string{}; });
+  return status.transform([] { return std::string{}; });
 }
 
 }  // namespace muster::config

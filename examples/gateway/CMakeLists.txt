@@ -1,5 +1,5 @@
 # Builds alone against an installed Muster, or inside Muster's tree.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 if(NOT TARGET muster::actors)
   project(gateway LANGUAGES CXX)
   find_package(muster REQUIRED)

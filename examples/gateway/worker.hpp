@@ -19,9 +19,7 @@ inline std::optional<std::int64_t> count_primes(count_range range, const std::st
 class worker : public muster::actor_of<count_range> {
  public:
   muster::awaitable<std::int64_t> receive(context& self, count_range range) {
-    auto count = self.run_blocking(count_primes, range, self.get_stop_token());
-    co_await count;
-    const std::optional<std::int64_t> found = *count;
+    const std::optional<std::int64_t> found = *co_await self.run_blocking(count_primes, range, self.get_stop_token());
     if (!found) co_return muster::fail(muster::errc::timed_out, "the count was cancelled");
     co_return *found;
   }

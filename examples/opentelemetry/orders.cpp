@@ -31,8 +31,7 @@ int main(int argc, char** argv) {
   node.offer(orders_key, {.coroutines_max = 50}, [tracer](auto& self, order wanted) -> muster::awaitable<void> {
     otel::trace::Tracer::GetCurrentSpan()->UpdateName(fmt::format("order {}", wanted.number));
     const otel::trace::Scope packing{tracer->StartSpan(fmt::format("pack {}", wanted.number))};
-    auto pause = self.sleep(std::chrono::milliseconds{20});
-    co_await pause;
+    co_await self.sleep(std::chrono::milliseconds{20});
     tracer->StartSpan(fmt::format("label {}", wanted.number))->End();
   });
 

@@ -21,8 +21,7 @@ namespace actor_kernel {
 constexpr std::string_view name_punctuation = "_-.:@";
 
 bool is_name_letter(char c) noexcept {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-         name_punctuation.find(c) != std::string_view::npos;
+  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || name_punctuation.contains(c);
 }
 
 result<void> check_name(std::string_view subject, std::string_view name, std::size_t length_max) {

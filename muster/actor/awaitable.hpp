@@ -7,41 +7,32 @@
 #include "muster/actor/kernel/work_state.hpp"
 #include "muster/actor/spawn_options.hpp"
 
-/// 1 if this compiler supports `co_await self.ask(...)`. It is 0 for g++ 12, which would destroy the members of
-/// temporaries in such a statement twice.
-#if defined(__clang__) || __GNUC__ >= 13
+/// Always 1: every supported compiler can await a call, as in `co_await self.ask(...)`.
 #define MUSTER_AWAITS_TEMPORARIES 1
-#else
-#define MUSTER_AWAITS_TEMPORARIES 0
-#endif
 
 namespace muster {
 
 /// The value of `co_await self.ask(...)`. As with an `awaitable`, reading a missing value throws `refused`.
 template <typename T>
 struct awaited : result<T> {
-  std::add_lvalue_reference_t<T> operator*() {
-    if (!this->has_value()) throw refused{this->error()};
-    if constexpr (!std::is_void_v<T>) return this->value();
+  decltype(auto) operator*(this auto&& self) {
+    if (!self.has_value()) throw refused{self.error()};
+    return self.value();
   }
-  std::add_lvalue_reference_t<const T> operator*() const { return *const_cast<awaited&>(*this); }
-  [[nodiscard]] T* operator->() { return std::addressof(**this); }
-  [[nodiscard]] const T* operator->() const { return std::addressof(**this); }
+  [[nodiscard]] auto* operator->(this auto&& self) { return std::addressof(*self); }
 };
 
 namespace actor_kernel {
 class basic_promise;
 }
 
-/// Work that an actor has started, such as an ask. After `co_await` it holds the outcome: a T or an error.
+/// Work that an actor has started, such as an ask. Awaiting the call gives its outcome: a T or an error.
 ///
-///     auto price = self.ask(prices, quote{"tea"}, 1s);
-///     co_await price;
+///     auto price = co_await self.ask(prices, quote{"tea"}, 1s);
 ///     if (price) total += *price;
 ///
-/// With g++ 13 and clang, `auto price = co_await self.ask(...)` works too, and takes the outcome out of the work.
-/// `co_await` of a variable has no value. Reading the outcome before `co_await` throws
-/// `std::logic_error`.
+/// To run several calls concurrently, keep them in variables, and then await each one. `co_await` of a variable has no
+/// value, and leaves the outcome in the variable. Reading it before `co_await` throws `std::logic_error`.
 ///
 /// Copies share the outcome. Only the instance of the actor that has started the work may use them. Dropping them does
 /// not cancel the work. A coroutine that returns an `awaitable` can itself be awaited. See

@@ -94,7 +94,7 @@ awaitable<std::decay_t<std::invoke_result_t<Function, Args...>>> actor_context<M
       std::invoke(function, std::move(copies)...);
       state->outcome.emplace();
     } else {
-      state->outcome.emplace(tl::in_place, std::invoke(function, std::move(copies)...));
+      state->outcome.emplace(std::in_place, std::invoke(function, std::move(copies)...));
     }
   };
   actor_kernel::start_blocking_call(here(), state, std::move(call));

@@ -8,13 +8,11 @@ namespace {
 
 TEST_F(coroutines, aggregates_and_lambdas_with_long_strings_are_destroyed_once) {
   const auto asker = spawn([this](context& self, std::string text) -> void {
-    auto first = self.ask(oracle_.ref(), question{text + "1"}, 1s);
-    co_await first;
-    auto second = self.ask<std::string>(
+    auto first = co_await self.ask(oracle_.ref(), question{text + "1"}, 1s);
+    auto second = co_await self.ask<std::string>(
         oracle_.ref(), [text](auto reply_to) { return question{text + "2", std::move(reply_to)}; }, 1s);
-    co_await second;
-    auto third = self.run_blocking([](const question& request) { return request.text; }, question{std::move(text)});
-    co_await third;
+    auto third =
+        co_await self.run_blocking([](const question& request) { return request.text; }, question{std::move(text)});
     notes_ = {*first, *second, *third};
   });
   tell(asker, {long_text});

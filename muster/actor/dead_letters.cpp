@@ -2,7 +2,6 @@
 #include "muster/actor/kernel/timer_key.hpp"
 
 #include <algorithm>
-#include <numeric>
 #include <optional>
 #include <ostream>
 #include <utility>
@@ -35,7 +34,7 @@ dead_letter_reason actor_kernel::reason_of(tell_outcome outcome) noexcept {
 }
 
 std::uint64_t dead_letters::count() const noexcept {
-  return std::accumulate(counts_.begin(), counts_.end(), std::uint64_t{0}, [](std::uint64_t sum, const auto& counter) {
+  return std::ranges::fold_left(counts_, std::uint64_t{0}, [](std::uint64_t sum, const auto& counter) {
     return sum + counter.load(std::memory_order_relaxed);
   });
 }

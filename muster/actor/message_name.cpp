@@ -21,7 +21,7 @@ auto& names_of_differing_types() {
 /// or a function-local type, and for Clang's mark of an unnamed type.
 bool is_private_to_its_file(std::string_view mangled_name) {
   constexpr std::array marks{"_GLOBAL__N", "IZL", "IZN", "$_"};
-  return std::ranges::any_of(marks, [&](const char* mark) { return mangled_name.find(mark) != mangled_name.npos; });
+  return std::ranges::any_of(marks, [&](const char* mark) { return mangled_name.contains(mark); });
 }
 
 }  // namespace

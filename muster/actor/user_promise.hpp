@@ -58,7 +58,7 @@ class promise {
   bool set_value(Value&& value)
     requires(!std::is_void_v<T>)
   {
-    return fulfil(result<T>{tl::in_place, std::forward<Value>(value)});
+    return fulfil(result<T>{std::in_place, std::forward<Value>(value)});
   }
   bool set_value()
     requires std::is_void_v<T>

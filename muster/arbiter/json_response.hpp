@@ -53,7 +53,7 @@ class json_response {
     return found.is_string() ? std::string{found.get_string()} : "";
   }
 
-  [[nodiscard]] tl::unexpected<error> failure(std::string_view reason) const {
+  [[nodiscard]] std::unexpected<error> failure(std::string_view reason) const {
     return fail(is_refusal() ? errc::unavailable : errc::outcome_unknown, "HTTP status {} ({})", status_, reason);
   }
 

@@ -20,7 +20,7 @@ std::string environment_variable(const char* name) {
 
 /// True for a lower-case DNS name (RFC 1123), which is what Kubernetes accepts as an object's name.
 bool is_object_name(const std::string& name) {
-  const auto has = [dotted = '.' + name + '.'](const char* part) { return dotted.find(part) != std::string::npos; };
+  const auto has = [dotted = '.' + name + '.'](const char* part) { return dotted.contains(part); };
   return name.size() <= 253 && name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-.") == std::string::npos &&
          !has("..") && !has(".-") && !has("-.");
 }
@@ -75,7 +75,7 @@ result<options> complete_for_kubernetes(options settings, const pod_environment&
     return fail(errc::invalid_argument, "the arbiter kubernetes takes no user or password; give it a token file");
   }
   if (settings.endpoints.empty() && !pod.service_host.empty()) {
-    const bool is_ipv6 = pod.service_host.find(':') != std::string::npos;
+    const bool is_ipv6 = pod.service_host.contains(':');
     const auto host = is_ipv6 ? '[' + pod.service_host + ']' : pod.service_host;
     settings.endpoints = {fmt::format("https://{}:{}", host, pod.service_port)};
   }
@@ -105,7 +105,7 @@ result<options> complete_for_kubernetes(options settings, const pod_environment&
 
 result<endpoint> parse_endpoint(std::string_view url) {
   // This message does not repeat the URL, which may contain a password.
-  if (url.find('@') != std::string_view::npos) {
+  if (url.contains('@')) {
     return fail(errc::invalid_argument, "an endpoint of the arbiter contains '@'; set user and password separately");
   }
   auto malformed =

@@ -19,7 +19,7 @@ namespace muster {
 
 /// Whether the text has only letters, digits and the characters of `others`.
 [[nodiscard]] inline bool is_word_with(std::string_view others, std::string_view text) noexcept {
-  return std::ranges::all_of(text, [&](char c) { return is_ascii_alphanumeric(c) || others.find(c) != others.npos; });
+  return std::ranges::all_of(text, [&](char c) { return is_ascii_alphanumeric(c) || others.contains(c); });
 }
 
 }  // namespace muster

@@ -46,7 +46,7 @@ std::string printable(std::string_view text) {
 }
 
 std::string escape_controls_in_json(std::string json) {
-  if (json.find('\x7f') == std::string::npos && json.find('\xc2') == std::string::npos) return json;
+  if (!json.contains('\x7f') && !json.contains('\xc2')) return json;
   std::string out;
   for (std::string_view rest = json; !rest.empty();) {
     const auto character = first_character_of(rest);

@@ -8,8 +8,4 @@ struct overloaded : Functions... {
   using Functions::operator()...;
 };
 
-// This deduction guide is needed because clang 14 cannot deduce the template arguments of an aggregate.
-template <typename... Functions>
-overloaded(Functions...) -> overloaded<Functions...>;
-
 }  // namespace muster

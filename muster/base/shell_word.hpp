@@ -10,7 +10,7 @@ namespace muster {
 [[nodiscard]] inline std::string shell_word(std::string_view text) {
   const auto is_plain = [](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-           std::string_view{"_-./:@+"}.find(c) != std::string_view::npos;
+           std::string_view{"_-./:@+"}.contains(c);
   };
   if (!text.empty() && std::ranges::all_of(text, is_plain)) return std::string{text};
   std::string out = "'";

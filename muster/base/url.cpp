@@ -130,7 +130,7 @@ std::string percent_encode(std::string_view text) {
 
 std::optional<std::string> percent_decode(std::string_view text) {
   std::string out;
-  while (text.find('%') != std::string_view::npos) {
+  while (text.contains('%')) {
     out += take_until(text, '%');
     unsigned char byte = 0;
     if (text.size() < 2 || std::from_chars(text.data(), text.data() + 2, byte, 16).ptr != text.data() + 2) {

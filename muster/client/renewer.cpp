@@ -85,7 +85,7 @@ void renewer::deregister(const std::string& id) {
   // the agent has closed the idle connection.
   const auto listed =
       link_->call(*client_, {"GET", "/v1/agent/health/service/id/" + percent_encode(id)}, answer_timeout);
-  const auto shows = [&](std::string_view text) { return listed && listed->body.find(text) != std::string::npos; };
+  const auto shows = [&](std::string_view text) { return listed && listed->body.contains(text); };
   const bool has_successor = shows(notes_prefix) && !shows(notes_);
   if (!has_successor && !link_->is_hanging()) (void)put("/v1/agent/service/deregister/" + percent_encode(id));
 }

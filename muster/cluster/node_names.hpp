@@ -16,12 +16,8 @@ inline constexpr char guest_mark = '~';    ///< marks a guest's name
 /// Marks a certificate that only guests may use. For example, "guest/tools" allows guests with the stem "tools".
 inline constexpr std::string_view guest_certificate_prefix = "guest/";
 
-[[nodiscard]] constexpr bool is_derived_name(std::string_view name) noexcept {
-  return name.find(derived_mark) != std::string_view::npos;
-}
-[[nodiscard]] constexpr bool is_guest_name(std::string_view name) noexcept {
-  return name.find(guest_mark) != std::string_view::npos;
-}
+[[nodiscard]] constexpr bool is_derived_name(std::string_view name) noexcept { return name.contains(derived_mark); }
+[[nodiscard]] constexpr bool is_guest_name(std::string_view name) noexcept { return name.contains(guest_mark); }
 [[nodiscard]] std::string_view stem_of(std::string_view name) noexcept;
 
 /// Whether the holder of a certificate may use the node name `name`. Without TLS, `certificate_name` is empty, and

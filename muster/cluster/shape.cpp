@@ -6,8 +6,8 @@ namespace {
 /// Skips the rest of the current bracketed group in `shape`, including its closing bracket.
 void skip_group(std::string_view& shape) noexcept {
   for (int depth = 1; depth != 0 && !shape.empty(); shape.remove_prefix(1)) {
-    if (std::string_view{"{[<("}.find(shape.front()) != std::string_view::npos) ++depth;
-    if (std::string_view{"}]>)"}.find(shape.front()) != std::string_view::npos) --depth;
+    if (std::string_view{"{[<("}.contains(shape.front())) ++depth;
+    if (std::string_view{"}]>)"}.contains(shape.front())) --depth;
   }
 }
 

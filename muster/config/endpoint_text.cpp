@@ -31,7 +31,7 @@ class word_reader {
     std::vector<word> words;
     for (;;) {
       skip_blanks();
-      if (at_end() || delimiters.find(input_[offset_]) != std::string_view::npos) return words;
+      if (at_end() || delimiters.contains(input_[offset_])) return words;
       auto next = read_word(delimiters);
       if (!next) return fail(next.error());
       words.push_back(std::move(*next));
@@ -61,7 +61,7 @@ class word_reader {
       ++offset_;
       return out;
     }
-    while (!at_end() && !is_blank(input_[offset_]) && delimiters.find(input_[offset_]) == std::string_view::npos) {
+    while (!at_end() && !is_blank(input_[offset_]) && !delimiters.contains(input_[offset_])) {
       out.text += input_[offset_++];
     }
     return out;
@@ -77,8 +77,8 @@ std::string join_with_or(std::span<const std::string_view> words) {
 }
 
 result<void> check_transport(std::string_view name, std::span<const std::string_view> allowed) {
-  if (std::ranges::find(allowed, name) != allowed.end()) return {};
-  const bool is_transport = std::ranges::find(all_transports, name) != all_transports.end();
+  if (std::ranges::contains(allowed, name)) return {};
+  const bool is_transport = std::ranges::contains(all_transports, name);
   return fail(errc::invalid_argument, "{} {}; use {}", name.empty() ? "''" : name,
               is_transport ? "cannot be used here" : "is not a transport", join_with_or(allowed));
 }
@@ -105,7 +105,7 @@ result<void> apply_option(endpoint_text& out, std::string_view option, const std
     if (value != nullptr) return fail(errc::invalid_argument, "{} takes no value, but {} follows it", option, *value);
     return {};
   }
-  if ((" " + std::string{known_options} + " ").find(" " + std::string{option} + " ") == std::string::npos) {
+  if (!(" " + std::string{known_options} + " ").contains(" " + std::string{option} + " ")) {
     return fail(errc::invalid_argument, "{} is not an endpoint option; the options are {}", option, known_options);
   }
   if (auto status = require_value(); !status) return status;
@@ -212,8 +212,8 @@ result<void> check_proxy_options(std::span<const word> words) {
   for (std::size_t i = 0; i < words.size(); ++i) {
     const std::string& option = words[i].text;
     const bool is_option = !words[i].is_quoted && option.size() == 2 && option.front() == '-';
-    if (is_option && flag_options.find(option) != std::string_view::npos) continue;
-    if (is_option && value_options.find(option) != std::string_view::npos) {
+    if (is_option && flag_options.contains(option)) continue;
+    if (is_option && value_options.contains(option)) {
       if (i + 1 == words.size()) return fail(errc::invalid_argument, "{} needs a value after it", option);
       ++i;
       continue;

@@ -232,7 +232,7 @@ class hocon_reader {
       }
       std::string element;
       if (!(cursor_.peek() == '"' ? read_string(element) : read_word(element))) return false;
-      if (element.empty() || element.find(',') != std::string::npos) {
+      if (element.empty() || element.contains(',')) {
         return refuse(start, "a list element must not be empty or contain a comma");
       }
       if (!list.empty()) list += ", ";
@@ -349,7 +349,7 @@ class hocon_reader {
   text_position error_position_;
 };
 
-tl::unexpected<error> fail_at(std::string_view source, text_position position, std::string_view message) {
+std::unexpected<error> fail_at(std::string_view source, text_position position, std::string_view message) {
   return fail(errc::invalid_argument, "{}, line {}, column {}: {}", source, position.line, position.column, message);
 }
 
@@ -361,7 +361,7 @@ result<property_map> read_hocon(std::string_view text, std::string_view source, 
                 bounds.text_bytes_max);
   }
   std::string with_line_feeds;
-  if (trim_back(text, "\r\n").find('\n') == std::string_view::npos) {  // without LFs, treat each CR as a line break
+  if (!trim_back(text, "\r\n").contains('\n')) {  // without LFs, treat each CR as a line break
     std::ranges::replace_copy(text, std::back_inserter(with_line_feeds), '\r', '\n');
     text = with_line_feeds;
   }

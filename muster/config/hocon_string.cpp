@@ -60,9 +60,9 @@ std::optional<char> simple_escape(char letter) {
 
 }  // namespace
 
-tl::expected<void, syntax_error> read_hocon_string(text_cursor& cursor, std::string& out) {
+std::expected<void, syntax_error> read_hocon_string(text_cursor& cursor, std::string& out) {
   const auto refuse = [](text_position position, std::string message) {
-    return tl::unexpected<syntax_error>{syntax_error{position, std::move(message)}};
+    return std::unexpected<syntax_error>{syntax_error{position, std::move(message)}};
   };
   const text_position open_quote = cursor.position();
   if (cursor.next_is("\"\"\"")) {

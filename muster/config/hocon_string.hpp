@@ -1,8 +1,7 @@
 #pragma once
 
+#include <expected>
 #include <string>
-
-#include <tl/expected.hpp>
 
 #include "muster/config/text_cursor.hpp"
 
@@ -15,6 +14,6 @@ struct syntax_error {
 
 /// Reads a text in double quotes, with the escapes of JSON, and appends it to `out`. The cursor must be at the opening
 /// quote. On success the cursor is after the closing quote.
-[[nodiscard]] tl::expected<void, syntax_error> read_hocon_string(text_cursor& cursor, std::string& out);
+[[nodiscard]] std::expected<void, syntax_error> read_hocon_string(text_cursor& cursor, std::string& out);
 
 }  // namespace muster::config

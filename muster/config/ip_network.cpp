@@ -44,7 +44,7 @@ bool ip_network::contains(const ip_address& address) const noexcept {
 std::optional<ip_network> parse_ip_network(std::string_view text) {
   const auto slash = text.find('/');
   const auto base = parse_ip_address(text.substr(0, slash));
-  const std::int64_t width = text.find(':') == text.npos ? 32 : 128;
+  const std::int64_t width = text.contains(':') ? 128 : 32;
   const auto bits = slash == text.npos ? width : parse_integer(text.substr(slash + 1)).value_or(-1);
   if (!base || bits < 0 || bits > width) return std::nullopt;
   return ip_network{*base, static_cast<std::size_t>(128 - width + bits)};

@@ -95,9 +95,9 @@ void transfer::set_addresses(const std::vector<std::string>& addresses) {
   if (!has_name_) return;
   std::string list;
   for (const auto& address : addresses) {
-    if (address.find('%') != std::string::npos) continue;  // CURLOPT_RESOLVE cannot express an IPv6 zone
+    if (address.contains('%')) continue;  // CURLOPT_RESOLVE cannot express an IPv6 zone
     if (!list.empty()) list += ',';
-    list += address.find(':') == std::string::npos ? address : '[' + address + ']';
+    list += address.contains(':') ? '[' + address + ']' : address;
   }
   // Update the host's entry in the DNS cache that all requests of the multi handle share. "-" removes an entry, and "+"
   // adds one that expires.

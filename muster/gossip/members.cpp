@@ -45,7 +45,7 @@ std::vector<origin_id> members::pick(std::size_t count, prng& random, const orig
   // Many candidates: draw at random, and draw again if the member is excluded or already picked.
   while (out.size() < count) {
     const origin_id& peer = up[random.below(up.size())];
-    if (is_allowed(peer) && std::ranges::find(out, peer) == out.end()) out.push_back(peer);
+    if (is_allowed(peer) && !std::ranges::contains(out, peer)) out.push_back(peer);
   }
   return out;
 }

@@ -13,8 +13,7 @@ class sharded {
  public:
   explicit sharded(const Table& empty = {}) : shards_(shard_count, empty) {}
 
-  [[nodiscard]] Table& of(std::uint64_t hash) noexcept { return shards_[index_of(hash)]; }
-  [[nodiscard]] const Table& of(std::uint64_t hash) const noexcept { return shards_[index_of(hash)]; }
+  [[nodiscard]] auto& of(this auto& self, std::uint64_t hash) noexcept { return self.shards_[index_of(hash)]; }
   [[nodiscard]] const std::vector<Table>& shards() const noexcept { return shards_; }
 
   /// Frees the memory of shards that are nearly empty.

@@ -107,7 +107,7 @@ void participant::protocol::handle_removed_notice(const message& message, const 
 void participant::protocol::request_rejoin(incarnation above, std::string_view invited_by, std::string reason) {
   rejoin out{.above = above, .invited_by = std::string{invited_by}, .seeds = {}, .reason = std::move(reason)};
   const auto add_seed = [&](std::string_view address) {
-    if (address != self_->address && std::ranges::find(out.seeds, address) == out.seeds.end()) {
+    if (address != self_->address && !std::ranges::contains(out.seeds, address)) {
       out.seeds.emplace_back(address);
     }
   };
@@ -145,7 +145,7 @@ void participant::protocol::handle_leave(instant now) {
   leave_ = leave_state{.deadline = now_ + options_.leave_timeout, .first_sequence = sequence_ + 1};
   const auto is_eligible = [&](slot index) {
     return table_.at(index).state != claim_state::unreachable &&
-           std::ranges::find(leave_->unconfirmed, table_.at(index).member) == leave_->unconfirmed.end();
+           !std::ranges::contains(leave_->unconfirmed, table_.at(index).member);
   };
   while (leave_->unconfirmed.size() < leave_pings_max) {
     const slot index = table_.pick(random_, is_eligible);

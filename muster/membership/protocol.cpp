@@ -264,7 +264,7 @@ void participant::protocol::gossip_now() {
   last_gossip_ = now_;
   std::vector<slot> targets;
   const auto is_eligible = [&](slot index) {
-    return table_.at(index).state != claim_state::unreachable && std::ranges::find(targets, index) == targets.end();
+    return table_.at(index).state != claim_state::unreachable && !std::ranges::contains(targets, index);
   };
   while (targets.size() < options_.gossip_fanout && !news_.empty()) {
     const slot index = table_.pick(random_, is_eligible);

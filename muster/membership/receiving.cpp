@@ -107,7 +107,7 @@ void participant::protocol::receive_from_member(slot from, const message& messag
     table_.set_knows_us(from, true);
     was_treated_as_member_ = was_treated_as_member_ || !is_allowed_from_non_member(message.body);
   }
-  if (majority_lease_ && std::ranges::find(message.news, established_mark) != message.news.end()) {
+  if (majority_lease_ && std::ranges::contains(message.news, established_mark)) {
     majority_lease_->set_says_established(from);
   }
   merge_result merged = merge_claims(message.news, claim_source::news);

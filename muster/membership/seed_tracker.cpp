@@ -30,7 +30,7 @@ seed_tracker::seed_tracker(const options& options, const member_table& table, pr
     const auto& configured = options_.configured_seeds;
     seeds_.push_back({.address = address,
                       .is_self = address == options_.address,
-                      .is_configured = !configured || std::ranges::find(*configured, address) != configured->end()});
+                      .is_configured = !configured || std::ranges::contains(*configured, address)});
     if (seeds_.back().is_configured) lost_seeds_.add(address);
   }
 }
@@ -171,8 +171,7 @@ bool seed_tracker::is_related(const header& from, const search& sought, const de
   departed_members.for_each([&](const departed::record& record) { compare(*record.member); });
   for (const member_ptr& former : former_members_) compare(*former);
   return shares_past || std::ranges::any_of(seeds_, [&](const seed& seed) {
-           return seed.is_configured &&
-                  std::ranges::find(sought.seeds, key_of_text(seed.address)) != sought.seeds.end();
+           return seed.is_configured && std::ranges::contains(sought.seeds, key_of_text(seed.address));
          });
 }
 

@@ -55,16 +55,10 @@ class enumerators {
     return __PRETTY_FUNCTION__;
   }
 
-  // Suppress the warnings for the casts below, which may exceed the range of an enum without a fixed underlying type.
-  // That is harmless, because the results are only printed. Clang 20 and later reject such a cast, so 0 is used there
-  // instead.
+  // Suppress GCC's warning for the casts below, which may exceed the range of an enum without a fixed underlying type.
+  // That is harmless, because the results are only printed. Clang rejects such a cast, so 0 is used there instead.
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wconversion"
-#ifdef __clang__
-#if __has_warning("-Wenum-constexpr-conversion")
-#pragma GCC diagnostic ignored "-Wenum-constexpr-conversion"
-#endif
-#endif
   template <std::int64_t Value>
   static constexpr bool can_cast =
       requires { typename std::integral_constant<E, static_cast<E>(static_cast<number>(Value))>; };

@@ -28,7 +28,7 @@ table& inbound_table() {
 std::atomic<bool> were_names_checked{false};  // NOLINT(cppcoreguidelines-avoid-non-const-global-variables)
 
 bool is_in_unnamed_namespace(std::string_view cpp_name) {
-  return cpp_name.find("{anonymous}") != cpp_name.npos || cpp_name.find("(anonymous") != cpp_name.npos;
+  return cpp_name.contains("{anonymous}") || cpp_name.contains("(anonymous");
 }
 
 }  // namespace

@@ -86,8 +86,7 @@ concept plain_aggregate =
     members_detail::is_count_right<T>(
         std::make_index_sequence<members_detail::count<T, members_detail::initializer_of<T>>()>{});
 
-/// The number of members. Boost.PFR's own count is not used, because it fails with g++ 12 if a member has an
-/// initialiser such as `{"a", "b"}`.
+/// The number of members. `plain_aggregate` has counted them already, so Boost.PFR need not do that again.
 template <plain_aggregate T>
 inline constexpr std::size_t member_count = members_detail::count<T, members_detail::initializer_of<T>>();
 

@@ -23,15 +23,9 @@ struct holder {
 template <typename T>
 extern const holder<T> undefined_holder;
 
-#if defined(__clang__) && __clang_major__ < 18
-/// Clang before version 18 cannot print the member's name, so the error shows its index, from 0.
-template <typename T, std::size_t Index>
-inline constexpr std::size_t label = Index;
-#else
 template <typename T, std::size_t Index>
 inline constexpr auto label =
     &boost::pfr::detail::sequence_tuple::get<Index>(members_of(undefined_holder<std::remove_const_t<T>>.value));
-#endif
 
 /// Instantiating this always fails. The error shows the template arguments: the message type, the member and its type.
 template <typename Message, auto Member, typename Type>

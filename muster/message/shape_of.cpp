@@ -5,7 +5,7 @@
 namespace muster::message {
 
 void shape_writer::add_block(describer content) {
-  if (std::ranges::find(open_blocks, content) != open_blocks.end()) {
+  if (std::ranges::contains(open_blocks, content)) {
     text += "{?}";  // a recursive type; only its outermost occurrence is described
     return;
   }

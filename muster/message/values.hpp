@@ -93,7 +93,7 @@ template <typename Number>
 
 template <encoding Encoding, typename E>
 void put_enumerator(writer& into, E value) {
-  const auto number = static_cast<std::underlying_type_t<E>>(value);
+  const auto number = std::to_underlying(value);
   if constexpr (Encoding == encoding::slice) {
     into.size(static_cast<std::size_t>(number));
   } else {

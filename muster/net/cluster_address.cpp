@@ -11,7 +11,7 @@ namespace muster::net {
 
 std::string format_endpoint(std::string_view transport, std::string_view host, std::string_view port) {
   // Quote an IPv6 address, because Ice treats a colon as the end of the endpoint.
-  const std::string_view quote = host.find(':') == std::string_view::npos ? "" : "\"";
+  const std::string_view quote = host.contains(':') ? "\"" : "";
   return fmt::format("{} -h {}{}{} -p {}", transport, quote, host, quote, port);
 }
 

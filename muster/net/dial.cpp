@@ -94,7 +94,7 @@ class dialer : public std::enable_shared_from_this<dialer> {
   }
 
   void finish(result<dialed_connection> dialed) {
-    context_->report_dialed(address_, dialed.map([](const dialed_connection&) {}));
+    context_->report_dialed(address_, dialed.transform([](const dialed_connection&) {}));
     on_done_(std::move(dialed));
   }
 

@@ -11,7 +11,7 @@ namespace {
 /// True for a numeric address other than the wildcard.
 bool is_specific_ip_address(const std::string& host) {
   if (is_wildcard(host)) return false;
-  return host.find(':') != std::string::npos || host.find_first_not_of("0123456789.") == std::string::npos;
+  return host.contains(':') || host.find_first_not_of("0123456789.") == std::string::npos;
 }
 
 }  // namespace
@@ -126,7 +126,7 @@ cluster::dial_plan link_context::plan_dial(const std::string& address,
   for (std::size_t index = 0; index < endpoints.size(); ++index) {
     const config::endpoint_text& endpoint = endpoints[index];
     out[index].is_on_this_machine =
-        endpoint.is_loopback() || std::ranges::find(own_hosts, endpoint.host.value_or("")) != own_hosts.end();
+        endpoint.is_loopback() || std::ranges::contains(own_hosts, endpoint.host.value_or(""));
     out[index].has_accepted = accepted != accepted_endpoints_.end() && accepted->second.contains(index);
   }
   return cluster::dial_plan{std::move(out)};

@@ -162,8 +162,8 @@ void keep_checking_certificate(const std::shared_ptr<socket_context>& context) {
 bool property_needs_ice(std::string_view name, std::string_view value, bool is_encrypted) {
   if (value.empty() || !is_transport_property(name)) return false;
   if (name.starts_with("IceSSL.")) {
-    const bool lists_files = name.ends_with("File") && value.find(':') != std::string_view::npos;
-    return is_encrypted && (lists_files || std::ranges::find(tls_properties, name) == tls_properties.end());
+    const bool lists_files = name.ends_with("File") && value.contains(':');
+    return is_encrypted && (lists_files || !std::ranges::contains(tls_properties, name));
   }
   if (name.starts_with("Ice.Trace.")) {
     return value != "0" && (name.ends_with(".Network") || name.ends_with(".Protocol"));
@@ -176,7 +176,7 @@ bool property_needs_ice(std::string_view name, std::string_view value, bool is_e
 std::optional<std::string> setting_that_needs_ice(const transport_options& options) {
   if (has_websocket(options.listen)) return fmt::format("WebSocket in cluster.listen ('{}')", options.listen);
   if (has_websocket(options.published)) return fmt::format("WebSocket in cluster.published ('{}')", options.published);
-  if (options.listen.find(" -t ") != std::string::npos) return "the option -t in cluster.listen";
+  if (options.listen.contains(" -t ")) return "the option -t in cluster.listen";
   const bool is_encrypted = uses_tls(options);
   for (const auto& [name, value] : options.properties) {
     if (property_needs_ice(name, value, is_encrypted)) return "the property " + name;

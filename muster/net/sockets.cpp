@@ -49,7 +49,7 @@ socket_address to_socket_address(const sockaddr& address) {
 
 }  // namespace
 
-tl::unexpected<error> socket_failure(int errno_value) {
+std::unexpected<error> socket_failure(int errno_value) {
   const errc code = errno_value == ECONNREFUSED ? errc::unavailable
                     : errno_value == EADDRINUSE ? errc::already_exists
                                                 : errc::io_error;
@@ -105,12 +105,7 @@ std::vector<std::string> interface_addresses(const std::string& wildcard) {
 }
 
 void prefer_version_4(std::vector<std::string>& hosts) {
-  // Avoid std::stable_partition, because clang 19 emits a warning for it with libstdc++ 12.
-  const auto is_version_6 = [](const std::string& host) { return host.find(':') != std::string::npos; };
-  std::vector<std::string> last;
-  std::ranges::copy_if(hosts, std::back_inserter(last), is_version_6);
-  std::erase_if(hosts, is_version_6);
-  hosts.insert(hosts.end(), last.begin(), last.end());
+  std::ranges::stable_partition(hosts, [](const std::string& host) { return !host.contains(':'); });
 }
 
 std::size_t sockets_max() noexcept {

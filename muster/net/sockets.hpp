@@ -17,7 +17,7 @@ struct socket_address {
 
 /// Converts `errno_value` to an error. The code is `unavailable` for a refused connection, `already_exists` for an
 /// address in use, and else `io_error`.
-[[nodiscard]] tl::unexpected<error> socket_failure(int errno_value);
+[[nodiscard]] std::unexpected<error> socket_failure(int errno_value);
 
 /// Opens a listening socket. A socket at "::" also accepts IPv4 connections. Port 0 selects a free port.
 [[nodiscard]] result<os::file_descriptor> listen_at(const socket_address& address);

@@ -25,7 +25,7 @@ result<void> sync_path(const std::filesystem::path& path, int flags) {
 
 std::string system_message(int errno_value) { return std::system_category().message(errno_value); }
 
-tl::unexpected<error> storage_failure(int errno_value, std::string description) {
+std::unexpected<error> storage_failure(int errno_value, std::string description) {
   const bool is_full = errno_value == ENOSPC || errno_value == EDQUOT;
   return fail(is_full ? errc::storage_full : errc::io_error, "{}: {}", description, system_message(errno_value));
 }
@@ -85,12 +85,12 @@ result<void> save_file(const std::filesystem::path& file, byte_view content) {
       return discard_and_fail(std::move(written).error());
     }
     if (::fsync(out.get()) != 0) {
-      return discard_and_fail(storage_failure(errno, fmt::format("cannot sync '{}'", temporary.string())).value());
+      return discard_and_fail(storage_failure(errno, fmt::format("cannot sync '{}'", temporary.string())).error());
     }
   }
   if (::rename(temporary.c_str(), file.c_str()) != 0) {
     return discard_and_fail(
-        storage_failure(errno, fmt::format("cannot rename '{}' to '{}'", temporary.string(), file.string())).value());
+        storage_failure(errno, fmt::format("cannot rename '{}' to '{}'", temporary.string(), file.string())).error());
   }
   return sync_directory(file.has_parent_path() ? file.parent_path() : std::filesystem::path{"."});
 }

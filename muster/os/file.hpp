@@ -21,7 +21,7 @@ inline constexpr mode_t directory_mode = 0750;
 
 /// Returns `storage_full` for a full disk or quota, and `io_error` otherwise. The message is `description` followed by
 /// `system_message(errno_value)`.
-[[nodiscard]] tl::unexpected<error> storage_failure(int errno_value, std::string description);
+[[nodiscard]] std::unexpected<error> storage_failure(int errno_value, std::string description);
 
 /// Owns a file descriptor, or -1 for none.
 class file_descriptor {

@@ -80,8 +80,7 @@ bool is_well_formed_host(const std::string& host) {
 }
 
 bool is_network_name(const std::string& host) {
-  return is_well_formed_host(host) && !is_numeric_host(host) &&
-         in_lower_case(host).find("localhost") == std::string::npos;
+  return is_well_formed_host(host) && !is_numeric_host(host) && !in_lower_case(host).contains("localhost");
 }
 
 std::optional<std::string> loopback_warning(std::string_view name, const std::vector<std::string>& addresses) {

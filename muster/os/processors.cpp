@@ -35,7 +35,7 @@ std::optional<std::size_t> processor_quota(const std::filesystem::path& root) {
     const auto second = line.find(':', first + 1);
     if (second == std::string::npos) continue;
     const std::string controllers = line.substr(first + 1, second - first - 1);
-    if (!controllers.empty() && (',' + controllers + ',').find(",cpu,") == std::string::npos) continue;
+    if (!controllers.empty() && !(',' + controllers + ',').contains(",cpu,")) continue;
     // Walk up to and including the root of the mount, which in a container may be the container's own cgroup.
     const auto mount = root / "sys/fs/cgroup" / (controllers.empty() ? "" : "cpu");
     for (auto group = std::filesystem::path{line.substr(second + 1)}.relative_path();; group = group.parent_path()) {

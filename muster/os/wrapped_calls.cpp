@@ -92,8 +92,8 @@ command_streams& open_streams() {
 /// Does what `popen` does, and adds the stream to `shells`. The stream is always close-on-exec, because the C library's
 /// own `popen` does not know it, and would let later commands inherit it.
 FILE* open_command(const char* command, std::string_view mode, std::map<int, pid_t>& shells) {
-  const bool reads = mode.find('r') != std::string_view::npos;
-  const bool writes = mode.find('w') != std::string_view::npos;
+  const bool reads = mode.contains('r');
+  const bool writes = mode.contains('w');
   if (reads == writes || mode.find_first_not_of("rwe") != std::string_view::npos) {
     errno = EINVAL;
     return nullptr;

@@ -44,7 +44,7 @@ class group_router : public router<T, group_router<T>> {
  private:
   friend base;
   void publish_unrouted() const { receptionist_.publish_unrouted(actor_kernel::type_of<T>); }
-  [[nodiscard]] tl::unexpected<error> no_actor_error() const { return fail(receptionist_.no_actor_error(key_)); }
+  [[nodiscard]] std::unexpected<error> no_actor_error() const { return fail(receptionist_.no_actor_error(key_)); }
 
   static constexpr bool keeps_early_messages = true;
   [[nodiscard]] receptionist::early_messages& early() const noexcept { return receptionist_.early(); }

@@ -79,7 +79,7 @@ class hidden_rows {
     }
   }
   [[nodiscard]] bool contains(const row& value) const noexcept {
-    return !origins_.empty() && std::ranges::find(origins_, value.origin) != origins_.end();
+    return !origins_.empty() && std::ranges::contains(origins_, value.origin);
   }
   /// True if any of `rows` belongs to a removed node. It uses a binary search, because the rows are sorted by node.
   [[nodiscard]] bool any_in(std::span<const row> rows) const noexcept {

@@ -129,7 +129,7 @@ bool listing_table::handle_some(pending_update& batch, std::size_t changes_max) 
   while (batch.next < end) {
     // Free each change now. Freeing them all together would make the last call for this batch slow.
     const gossip::change incoming = std::exchange(batch.update.changes[batch.next++], {});
-    if (incoming.origin.node == own_name_ || std::ranges::find(*batch.hidden, incoming.origin) != batch.hidden->end()) {
+    if (incoming.origin.node == own_name_ || std::ranges::contains(*batch.hidden, incoming.origin)) {
       continue;
     }
     known_origin& source = origin_of(incoming.origin);

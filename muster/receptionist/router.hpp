@@ -304,7 +304,7 @@ class router {
     return {};
   }
   void prepare_to_send() const { derived().before_sending(); }
-  [[nodiscard]] error missing_routee() const { return derived().no_actor_error().value(); }
+  [[nodiscard]] error missing_routee() const { return derived().no_actor_error().error(); }
   [[nodiscard]] const Derived& derived() const noexcept { return static_cast<const Derived&>(*this); }
 
   choice strategy_;

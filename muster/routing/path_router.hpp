@@ -85,7 +85,7 @@ class path_router : public router<T, path_router<T>> {
 
   /// Publishes a dead letter for a message that found no routee.
   void publish_unrouted() const { follower_->publish_unrouted(actor_kernel::type_of<T>); }
-  [[nodiscard]] tl::unexpected<error> no_actor_error() const { return fail(follower_->no_actor_error()); }
+  [[nodiscard]] std::unexpected<error> no_actor_error() const { return fail(follower_->no_actor_error()); }
 
   static constexpr bool keeps_early_messages = true;
   [[nodiscard]] receptionist::early_messages& early() const noexcept { return follower_->early(); }

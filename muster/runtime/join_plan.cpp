@@ -71,11 +71,11 @@ std::string_view tls_property_in(const config::property_map& properties) {
 
 result<std::vector<std::string>> collect_seeds(std::vector<std::string> seeds, const std::vector<std::string>& more,
                                                const std::string& file) {
-  std::ranges::copy(more, std::back_inserter(seeds));
+  seeds.append_range(more);
   if (file.empty()) return seeds;
   const auto file_seeds = read_seeds_file(file);
   if (!file_seeds) return fail(file_seeds.error());
-  std::ranges::copy(*file_seeds, std::back_inserter(seeds));
+  seeds.append_range(*file_seeds);
   return seeds;
 }
 
@@ -94,7 +94,7 @@ std::string_view default_listen_for(const std::vector<std::string>& seeds, const
 /// Adds each endpoint of `seed` to the plan as a separate seed, and records the host names that need resolving.
 result<void> add_seed(const std::string& seed, bool is_encrypted, join_plan& plan) {
   const auto parsed = net::parse_cluster_address(seed);
-  if (!parsed && seed.find(' ') == std::string::npos && !split_authority(seed).port) {
+  if (!parsed && !seed.contains(' ') && !split_authority(seed).port) {
     return fail(errc::invalid_argument, "the seed '{0}' has no port; write it as {0}:PORT", printable(seed));
   }
   if (!parsed) return fail(errc::invalid_argument, "the seed {}", parsed.error().message);
@@ -105,7 +105,7 @@ result<void> add_seed(const std::string& seed, bool is_encrypted, join_plan& pla
   const auto endpoints = config::parse_endpoints(parsed->text);
   for (const auto& endpoint : *endpoints) {
     auto address = net::format_endpoint(endpoint.transport, *endpoint.host, endpoint.port);
-    if (std::ranges::find(plan.node.seeds, address) != plan.node.seeds.end()) continue;
+    if (std::ranges::contains(plan.node.seeds, address)) continue;
     if (!os::is_numeric_host(*endpoint.host)) {
       plan.seed_names.push_back({address, endpoint.transport, *endpoint.host, endpoint.port});
     }

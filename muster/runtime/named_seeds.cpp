@@ -152,7 +152,7 @@ void named_seeds::handle_resolved(const std::string& address, const os::resoluti
       for (const auto& host : *hosts) {
         auto numeric_address = net::format_endpoint(seed.name.transport, host, seed.name.port);
         const bool is_self = own_addresses_.contains(numeric_address);
-        (is_self ? versions_of_self : versions_of_others).insert(/*is version 6:*/ host.find(':') != std::string::npos);
+        (is_self ? versions_of_self : versions_of_others).insert(/*is version 6:*/ host.contains(':'));
         if (!is_self) targets.push_back(std::move(numeric_address));
       }
       if (!std::ranges::includes(versions_of_others, versions_of_self)) own_receiver = receiver_;

@@ -88,7 +88,7 @@ replica_process::replica_process(const surroundings& around, const std::string& 
 
 registry::kept_file replica_process::keep(bytes database::* file) {
   const auto save = [this, file](const bytes& content) {
-    return write().map([&] { around_.disk.database.*file = content; });
+    return write().transform([&] { around_.disk.database.*file = content; });
   };
   return {around_.disk.database.*file, save};
 }
@@ -139,7 +139,7 @@ result<void> replica_process::commit(replication::commit&& step) {
 }
 
 result<std::string> replica_process::save(const replication::save_tail& tail) {
-  return write().map([&] {
+  return write().transform([&] {
     if (tail.needs_decision) around_.disk.database.undecided_tails.push_back(tail.suggested_name);
     return tail.suggested_name;
   });

@@ -77,7 +77,7 @@ class replica_process final : private registry::listener,
     return around_.disk.database.undecided_tails;
   }
   [[nodiscard]] result<std::string> save_database(const registry::backup&) override {
-    return write().map([] { return std::string{"before-rejoin"}; });
+    return write().transform([] { return std::string{"before-rejoin"}; });
   }
   void read(answer done) override { call_arbiter({}, done); }
   void replace(arbiter::record next, answer done) override { call_arbiter({std::move(next)}, done); }

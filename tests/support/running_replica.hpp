@@ -86,7 +86,7 @@ class isolated_transport final : public registry::transport {
 
  private:
   static registry::registration_outcome unreachable() {
-    return tl::unexpected<registry::registration_refusal>{
+    return std::unexpected<registry::registration_refusal>{
         {registry::registration_failure::unavailable, "no other replica can be reached"}};
   }
 

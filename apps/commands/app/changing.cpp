@@ -175,7 +175,7 @@ result<void> send_rolling_change(const config::app_command_line& line, const pla
       [&] { return find_same_rollout(line, *change.after, grid); });
   if (!outcome || follower.record().is_null()) return outcome;
   access.disconnect();
-  return access.connect().map([](const auto*) {});
+  return access.connect().transform([](const auto*) {});
 }
 
 /// Sends the change to the registry. `access` must be connected. After a success it is still connected, perhaps to a

@@ -22,7 +22,7 @@ result<void> grid_connection::send_by_route(const catalog::change& change, const
   if (!rollout_id.empty()) parameters.emplace_back("rollout", rollout_id);
   return operate::call_route(std::bind_front(&grid_connection::call, this), "POST", {"changes"}, parameters,
                              bytes_to_base64(catalog::encode(change)))
-      .map([](const auto&) {});
+      .transform([](const auto&) {});
 }
 
 }  // namespace muster::apps::app

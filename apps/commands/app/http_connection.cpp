@@ -55,7 +55,7 @@ class http_connection final : public grid_connection {
 
   [[nodiscard]] result<api::response> call(const api::request& asked) const override {
     if (!reads_at_master_ || asked.method != "GET") return agent_.call(asked);
-    const char separator = asked.target.find('?') == std::string::npos ? '?' : '&';
+    const char separator = asked.target.contains('?') ? '&' : '?';
     return agent_.call({asked.method, asked.target + separator + "at=master"});
   }
 

@@ -36,7 +36,7 @@ class ice_connection final : public grid_connection {
     }
     const auto send = [&](const auto& session) { return send_to(session, change, line, rollout_id); };
     return login_.ask(peer_watch::request_kind::change, send)
-        .map_error(std::bind_front(with_advice_on_outcome, "applications"));
+        .transform_error(std::bind_front(with_advice_on_outcome, "applications"));
   }
 
  private:

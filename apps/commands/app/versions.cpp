@@ -63,13 +63,12 @@ result<json::value> request_rollback(const config::app_command_line& line, const
   if (!change || line.is_dry_run) return change;
   change->as_object().erase("changes");
 
-  std::ranges::copy(rollout_parameters(line), std::back_inserter(parameters));
+  parameters.append_range(rollout_parameters(line));
   const auto id = operate::new_rollout_id(grid.call_route("GET", {"replicas"}));
   if (!id.empty()) parameters.emplace_back("rollout", id);
   const auto ask = [&] {
-    return grid.call_route("POST", {"applications", line.name, "rollback"}, parameters).map([&](json::value answer) {
-      *change = std::move(answer);
-    });
+    return grid.call_route("POST", {"applications", line.name, "rollback"}, parameters)
+        .transform([&](json::value answer) { *change = std::move(answer); });
   };
   operate::rollout_follower follower{line.properties, {line.program, line.name, id}};
   return follower.await([&] { return with_progress(grid, line.name, ask); }).and_then([&] { return change; });

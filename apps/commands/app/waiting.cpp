@@ -100,7 +100,7 @@ void continue_rollouts(const config::app_command_line& line, report& out) {
     const auto request = [&] {
       return with_progress(grid, name, [&] {
         return grid.call_route("POST", {"applications", name, undoes ? "undo" : "resume"}, rollout_parameters(line))
-            .map([](const auto&) {});
+            .transform([](const auto&) {});
       });
     };
     operate::rollout_follower follower{line.properties,

@@ -21,7 +21,8 @@ class download {
   }
   [[nodiscard]] result<void> read(const registry::row_sink& take) const {
     const auto rows_of = [](const boost::json::value& part) { return bytes_from_base64(operate::field(part, "rows")); };
-    return registry::read_row_stream([&] { return source_.call("GET", {"backups", id_}, place_).map(rows_of); }, take);
+    return registry::read_row_stream([&] { return source_.call("GET", {"backups", id_}, place_).transform(rows_of); },
+                                     take);
   }
   /// Releases the snapshot. With `is_saved`, the replica logs an event. It also updates its last-backup metric, unless
   /// the snapshot was taken with `may_be_stale`.

@@ -35,7 +35,7 @@ class change_batch {
     if (std::exchange(count_, 0) == 0) return {};
     return master_
         .call("POST", {"changes", "batch"}, /*parameters=*/{}, bytes_to_base64(std::exchange(body_, {}).take()))
-        .map([](const auto&) {});
+        .transform([](const auto&) {});
   }
 
  private:

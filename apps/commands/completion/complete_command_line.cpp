@@ -174,7 +174,7 @@ complete_word plan_completion(const verb_parser& muster, const std::string& head
 }
 
 std::vector<std::string> replacements(const complete_word& plan, std::vector<std::string> names) {
-  names.insert(names.end(), plan.words.begin(), plan.words.end());
+  names.append_range(plan.words);
   std::set<std::string> matches;
   for (const auto& name : names) {
     const auto argument = plan.lead + name;

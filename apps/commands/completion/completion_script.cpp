@@ -63,7 +63,9 @@ void declare_completion(verb_parser& completion, show_text& script) {
 }
 
 result<std::string> completion_script(std::span<const std::string> arguments) {
-  return parse_verb("muster completion", declare_completion, arguments).map([](const auto& out) { return out.text; });
+  return parse_verb("muster completion", declare_completion, arguments).transform([](const auto& out) {
+    return out.text;
+  });
 }
 
 }  // namespace muster::config

@@ -40,7 +40,7 @@ std::vector<std::string> token_names_in(const std::string& database) {
   if (!reader) return names;
   (void)reader->read_rows([&](std::uint8_t table, std::uint64_t, byte_view value) {
     if (catalog::table{table} != catalog::table::tokens) return result<void>{};
-    return catalog::decode_token(value).map([&](const auto& token) { names.push_back(token.name); });
+    return catalog::decode_token(value).transform([&](const auto& token) { names.push_back(token.name); });
   });
   return names;
 }

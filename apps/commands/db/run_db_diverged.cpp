@@ -220,7 +220,7 @@ int run(const config::show_diverged_tail& command) {
   std::vector<catalog::change> changes;
   diverged_report report{command.writes_json};
   for (const auto& entry : tail->entries) {
-    if (!command.only.empty() && std::ranges::find(command.only, entry.number.value()) == command.only.end()) continue;
+    if (!command.only.empty() && !std::ranges::contains(command.only, entry.number.value())) continue;
     auto change = catalog::decode(entry.change.view());
     if (!change) return fail_diverged(change.error());
     report.add_change(entry.number, catalog::describe(*change));

@@ -71,7 +71,7 @@ void declare_events(verb_parser& verb, events_command_line& line) {
       return fail(errc::invalid_argument,
                   "give either a database directory or connection options such as --agent and --locator, not both");
     }
-    line.properties.insert(line.properties.end(), login.begin(), login.end());
+    line.properties.append_range(login);
     return verb.count("--since") == 0 ? result<void>{} : read_since(since, line);
   });
 }

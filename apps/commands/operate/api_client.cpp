@@ -122,7 +122,7 @@ result<api::response> api_client::send(const api::request& asked) const {
 result<std::string> send_change(const agent_client& agent, const catalog::change& change, const pairs& parameters) {
   return call_route(std::bind_front(&agent_client::call, &agent), "POST", {"changes"}, parameters,
                     bytes_to_base64(catalog::encode(change)))
-      .map([](const json::value& answer) { return field(answer, "replaced"); });
+      .transform([](const json::value& answer) { return field(answer, "replaced"); });
 }
 
 std::string field(const json::value& object, std::string_view name) {

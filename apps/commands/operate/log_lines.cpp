@@ -30,7 +30,7 @@ bool log_lines::take_lead(std::string_view& rest) {
   if (!is_journal_ || (!is_at_line_start_ && rest.front() != node_protocol::journal_break)) return true;
   const auto next = rest.substr(is_at_line_start_ ? 0 : 1);
   const auto lead = node_protocol::read_journal_lead(next);
-  if (!lead) return next.size() >= node_protocol::journal_lead_bytes || next.find('\n') != next.npos;
+  if (!lead) return next.size() >= node_protocol::journal_lead_bytes || next.contains('\n');
   current_ = lead->stream;
   auto& line = lines_[current_];
   // Finish the stream's previous line if this entry does not continue it, which means that its writer has exited.

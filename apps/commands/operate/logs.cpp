@@ -146,7 +146,7 @@ result<int> show_logs(const command_line& line, const api_client& registry, cons
     std::vector<log_source> out;
     for (const auto& server : selected) out.push_back({field(server, "id")});
     if (is_whole_application) {
-      std::ranges::copy(failed.of_application(line.selection.front().second, selected), std::back_inserter(out));
+      out.append_range(failed.of_application(line.selection.front().second, selected));
     }
     return out;
   });

@@ -130,8 +130,9 @@ result<void> restart_by_command(const command_line& line, const api_client& regi
       const auto& id = wanted->subjects.front();
       const auto& progress = core.progress();
       show_progress(fmt::format("restart {} ({} of {}) ...", printable(id), progress.switched, progress.steps.size()));
-      outcome =
-          registry.call("POST", {"servers", id, "restart"}, parameters).map([&](const auto& one) { report.add(one); });
+      outcome = registry.call("POST", {"servers", id, "restart"}, parameters).transform([&](const auto& one) {
+        report.add(one);
+      });
     } else if (wanted->what == rollout::action::read_output) {
       outcome = fail(errc::conflict, "{}", wanted->message);
     }
@@ -150,14 +151,14 @@ std::optional<result<void>> restart_by_master(const command_line& line, const ap
   const auto id = new_rollout_id(registry.call("GET", {"replicas"}, {{"at", "master"}}));
   if (id.empty()) return std::nullopt;
   auto parameters = line.selection;
-  parameters.insert(parameters.end(), line.parameters.begin(), line.parameters.end());
+  parameters.append_range(line.parameters);
   parameters.emplace_back("rollout", id);
   rollout_follower follower{line.properties, {line.program, application, id, /*is_restart=*/true}};
   auto outcome = follower.await([&] {
     auto pending =
         std::async(std::launch::async, [&] { return registry.call("POST", {"rollouts", "restart"}, parameters); });
     while (pending.wait_for(std::chrono::milliseconds{250}) != std::future_status::ready) report.catch_up(registry, id);
-    return pending.get().map([&](const auto&) { report.catch_up(registry, id); });
+    return pending.get().transform([&](const auto&) { report.catch_up(registry, id); });
   });
   if (!follower.record().is_null()) {
     report.catch_up(api_client{line}, id);

@@ -19,7 +19,7 @@ result<json::array> watched_items(const command_line& line, const api_client& re
   if (!answer) return fail(answer.error());
   if (answer->is_null()) return json::array{};
   if (!line.name.empty()) return answer->at("instances").as_array();
-  return check_not_stale(answer->as_array()).map([&] { return answer->as_array(); });
+  return check_not_stale(answer->as_array()).transform([&] { return answer->as_array(); });
 }
 
 /// Maps each service's name, or each instance's id, to a description of its health.
@@ -92,7 +92,7 @@ result<int> show_cluster(const command_line& line) {
     if (!page) return fail(page.error());
     const auto& found = page->as_array();
     if (found.empty() || (!items.empty() && found.back() == items.back())) break;
-    items.insert(items.end(), found.begin(), found.end());
+    items.append_range(found);
     if (line.action == config::operate_verb::cluster_members) break;
     position = {{"after", field(found.back(), "key")}};
   }

@@ -156,7 +156,7 @@ std::string detail_view(const json::value& item, const std::string& indent) {
         out += element.is_object() ? detail_view(element, inner).erase(0, inner.size())
                                    : printable(element.as_string()) + '\n';
       }
-    } else if (value.find('\n') == std::string::npos) {
+    } else if (!value.contains('\n')) {
       out += fmt::format(" {}\n", printable(value));
     } else {
       out += '\n';

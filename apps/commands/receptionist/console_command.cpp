@@ -82,7 +82,7 @@ constexpr auto command_syntaxes = std::to_array<command_syntax>({
 
 constexpr std::string_view blank_bytes = " \t\r";
 
-bool is_blank(char byte) noexcept { return blank_bytes.find(byte) != std::string_view::npos; }
+bool is_blank(char byte) noexcept { return blank_bytes.contains(byte); }
 
 void skip_blanks(config::text_cursor& cursor) {
   while (is_blank(cursor.peek())) cursor.skip();

@@ -150,7 +150,7 @@ result<property_map> merge_receptionist_properties(property_map from_files, cons
   if (!line.seeds.empty()) {
     std::string seed_list;
     for (const auto& seed : line.seeds) {
-      if (seed.empty() || seed.find(',') != std::string::npos) {
+      if (seed.empty() || seed.contains(',')) {
         return fail(errc::invalid_argument,
                     "--seed '{}': give one endpoint, without a comma; repeat --seed for each further endpoint", seed);
       }

@@ -76,7 +76,9 @@ result<void> prepare(const config::deploy_program& command, const program_templa
   start.found = *std::move(found);
   recognise_retry(command, program, start);
   if (!start.same_rollout.empty()) return {};
-  return plan_deployment(command, program, start.found).map([&](auto planned) { start.wanted = std::move(planned); });
+  return plan_deployment(command, program, start.found).transform([&](auto planned) {
+    start.wanted = std::move(planned);
+  });
 }
 
 /// Connects to the grid and plans the deployment. Retries for a few seconds, because the agent may still be starting.
@@ -219,7 +221,7 @@ void report_changes(const config::deploy_program& command, const starting_point&
                                     /*shows_values=*/command.is_dry_run);
   if (changes_strategy(command, start.found) && start.found.stores_strategies) {
     const auto more = changes_of_strategy(start.found.strategy, strategy_for(command, start.found));
-    changes.insert(changes.end(), more.begin(), more.end());
+    changes.append_range(more);
   } else if (changes_strategy(command, start.found)) {
     print_warning("muster run", "the update strategy is not stored, because a replica is older than 0.7.0");
   }
@@ -263,12 +265,12 @@ result<bool> send_descriptor(const config::deploy_program& command, const progra
   bool is_unchanged = false;
   const auto send = [&] {
     return grid.call("POST", {"applications", "sync"}, policy, descriptor_text(start.wanted))
-        .map([&](const auto& change) { is_unchanged = field(change, "outcome") == "unchanged"; });
+        .transform([&](const auto& change) { is_unchanged = field(change, "outcome") == "unchanged"; });
   };
   const auto request = [&] {
     return app::with_progress([&] { return grid.call("GET", {"applications"}); }, command.name, send);
   };
-  if (!start.found.deployed) return request().map([] { return false; });
+  if (!start.found.deployed) return request().transform([] { return false; });
 
   const auto id = operate::new_rollout_id(grid.call("GET", {"replicas"}, {{"at", "master"}}));
   if (!id.empty()) policy.emplace_back("rollout", id);
@@ -341,7 +343,7 @@ int run(const config::deploy_program& command) {
         command.properties, {"IceGridAdmin.Username"},
         "on the program, because it names the administrator who logs in; --as sets the program's user");
   }
-  const auto program = command.command.empty() ? check_only_scales(command).map([] { return program_template{}; })
+  const auto program = command.command.empty() ? check_only_scales(command).transform([] { return program_template{}; })
                                                : template_of(command);
   const auto outcome =
       program.and_then(std::bind_front(command.prints ? print_descriptor : deploy, std::cref(command)));

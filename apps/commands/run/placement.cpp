@@ -30,7 +30,7 @@ result<std::vector<known_node>> candidates_for(const config::deploy_program& wan
   return out;
 }
 
-tl::unexpected<error> no_candidate(const config::deploy_program& wanted, const std::vector<known_node>& nodes) {
+std::unexpected<error> no_candidate(const config::deploy_program& wanted, const std::vector<known_node>& nodes) {
   if (!wanted.nodes.empty()) {
     return fail(errc::unavailable,
                 "--on: each of these nodes is down or drained; choose others from `muster nodes list`");

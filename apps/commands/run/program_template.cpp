@@ -19,7 +19,7 @@ bool fits_into_xml(std::string_view text) {
   const auto is_forbidden = [](unsigned char byte) {
     return byte < ' ' && byte != '\t' && byte != '\n' && byte != '\r';
   };
-  const bool has_noncharacter = text.find("\uFFFE") != text.npos || text.find("\uFFFF") != text.npos;
+  const bool has_noncharacter = text.contains("\uFFFE") || text.contains("\uFFFF");
   return utf8_prefix_length(text) == text.size() && !has_noncharacter && std::ranges::none_of(text, is_forbidden);
 }
 
@@ -73,7 +73,7 @@ result<std::string> check_of(const config::deploy_program& wanted) {
   if (wanted.check == "none" || (wanted.check.empty() && !listens)) return wanted.check;
   if (wanted.check.empty() || wanted.check == "tcp") return "tcp:{port}";
   auto check = wanted.check.starts_with('/') ? "http://localhost:{port}" + wanted.check : wanted.check;
-  if (check.starts_with("{port")) check.insert(0, check.find('/') != check.npos ? "http://localhost:" : "tcp:");
+  if (check.starts_with("{port")) check.insert(0, check.contains('/') ? "http://localhost:" : "tcp:");
   auto sample = descriptor::with_port(check, 1);
   for (const auto& name : descriptor::port_names_in(check)) sample = descriptor::with_named_ports(sample, {{name, 1}});
   if (check != "ice" && descriptor::parse_check_target(sample)) return check;
@@ -100,7 +100,7 @@ result<std::string> stop_signal_of(const config::deploy_program& wanted) {
 result<void> resolve_program(config::deploy_program& wanted) {
   auto& program = wanted.command.front();
   // Leave a program name without a slash as it is. Each node looks it up in its own PATH.
-  const auto path = program.find('/') != std::string::npos ? absolute_path(program) : program;
+  const auto path = program.contains('/') ? absolute_path(program) : program;
   const auto directory = absolute_path(wanted.directory.empty() ? "." : wanted.directory);
   const auto file = wanted.environment_file.empty() ? "" : absolute_path(wanted.environment_file);
   const auto check = check_of(wanted);

@@ -170,7 +170,7 @@ result<program_application> plan_application(config::deploy_program command, con
   // Implement `--start-first` by giving the copies new server ids. That is enough, because a rollout starts the servers
   // that it adds before it withdraws and stops those that it removes.
   if (command.starts_first && replaces_copies) out.has_second_ids = !before.has_second_ids;
-  return check_node_versions(out, found.nodes).map([&] { return out; });
+  return check_node_versions(out, found.nodes).transform([&] { return out; });
 }
 
 result<copies_tally> count_copies(const operate::api_client& grid, const program_application& application) {

@@ -154,7 +154,7 @@ class typed_ask final : public pending_ask {
     // one.
     const auto completing = self.end();
     if (!completing) return self.refuse_late_answer(type_of<A>, mode.refusal);
-    result<Reply> outcome{tl::in_place, Reply(std::forward<A>(answer))};
+    result<Reply> outcome{std::in_place, Reply(std::forward<A>(answer))};
     forget_delivery_status(*outcome);
     self.count(/*failure=*/nullptr);
     self.complete_(std::move(outcome));
@@ -275,7 +275,7 @@ void ask_request(const std::shared_ptr<kernel_state>& kernel, const actor_ref<Ta
       if constexpr (std::is_void_v<reply>) {
         complete(result<void>{});
       } else {
-        complete(result<reply>{tl::in_place, std::move(answer->value)});
+        complete(result<reply>{std::in_place, std::move(answer->value)});
       }
     };
     const auto make_call = [&](const auto& reply_to) { return call<Request>{std::move(request), reply_to}; };

@@ -49,7 +49,7 @@ error full_mailbox_error(const endpoint& to) {
 
 namespace {
 
-tl::unexpected<error> refusal_of(tell_outcome outcome, const endpoint& to) {
+std::unexpected<error> refusal_of(tell_outcome outcome, const endpoint& to) {
   switch (outcome) {
     case tell_outcome::accepted: break;
     case tell_outcome::full:
@@ -77,7 +77,7 @@ tl::unexpected<error> refusal_of(tell_outcome outcome, const endpoint& to) {
 
 result<void> to_result(tell_outcome outcome, const endpoint& to) {
   if (outcome == tell_outcome::accepted) return {};
-  return fail(with_delivery_status(refusal_of(outcome, to).value(), delivery_status::not_delivered));
+  return fail(with_delivery_status(refusal_of(outcome, to).error(), delivery_status::not_delivered));
 }
 
 }  // namespace muster::actor_kernel

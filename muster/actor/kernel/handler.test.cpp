@@ -212,7 +212,6 @@ TEST_F(a_handler, is_not_made_of_a_released_function_whose_message_has_a_type_re
   EXPECT_EQ(ask(store, get{}).error().code, errc::incompatible);
 }
 
-#if MUSTER_AWAITS_TEMPORARIES
 TEST_F(a_handler, awaits_temporaries_and_gets_their_values) {
   const auto savings = env_.system.spawn<account>("", 10);
   const auto clerk = env_.system.spawn<audit>("", [savings](auto& self, audit request) -> awaitable<audit::reply> {
@@ -230,7 +229,6 @@ TEST_F(a_handler, awaits_temporaries_and_gets_their_values) {
   const std::string long_text(100, 'x');
   EXPECT_EQ(*ask(clerk, audit{long_text}).value(), long_text + "only 9");
 }
-#endif
 
 }  // namespace
 }  // namespace muster::handler_tests

@@ -68,20 +68,10 @@ class basic_promise : public eager_start {
   [[nodiscard]] work_awaiter await_transform(const awaitable<T>& work) const {
     return awaiter_of(work.state_);
   }
-#if MUSTER_AWAITS_TEMPORARIES
   template <typename T>
   [[nodiscard]] temporary_awaiter<T> await_transform(awaitable<T>&& work) const {
     return {awaiter_of(std::move(work).state_)};
   }
-#else
-  template <typename T>
-  [[nodiscard]] work_awaiter await_transform(const awaitable<T>&& work) const {
-    static_assert(!std::is_same_v<T, T>,
-                  "co_await takes a variable, because g++ 12 destroys temporaries in its statement twice: write "
-                  "auto answer = self.ask(...); co_await answer; and then read *answer, or use g++ 13 or clang");
-    return await_transform(work);
-  }
-#endif
 
  protected:
   cell& owner_;

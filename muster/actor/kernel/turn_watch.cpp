@@ -112,7 +112,7 @@ instant turn_watch::check(instant now) {
     }
   });
   std::erase_if(logged_, [&](const slow_turn& turn) {
-    if (std::ranges::find(still_slow, turn.thread) != still_slow.end()) return false;
+    if (std::ranges::contains(still_slow, turn.thread)) return false;
     event line = describe(event{severity::warning, "slow_turn_ended"}, turn.handler);
     line.with("took", in_milliseconds(now - turn.since)).with("why", "the slow handler has released its thread");
     static_cast<cell&>(*turn.handler.actor).write(line);

@@ -48,7 +48,7 @@ void gathering::drop_seed(std::string_view address) {
   // An address is a colon-separated list of endpoints, whereas a seed is one endpoint. So drop each seed that occurs in
   // the list.
   const std::string endpoints = fmt::format(":{}:", address);
-  std::erase_if(seeds_, [&](const std::string& seed) { return endpoints.find(':' + seed + ':') != std::string::npos; });
+  std::erase_if(seeds_, [&](const std::string& seed) { return endpoints.contains(':' + seed + ':'); });
 }
 
 void gathering::handle_joined(instant now) {

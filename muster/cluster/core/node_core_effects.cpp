@@ -484,7 +484,7 @@ void node_core::rejoin(std::uint64_t refused_incarnation, std::vector<std::strin
   const std::uint64_t incarnation_min = std::max(refused_incarnation, self_.incarnation.value()) + 1;
   const auto next = membership::make_incarnation(wall_clock_ms(now), random_, membership::incarnation{incarnation_min});
   for (const auto& seed : options_.seeds) {
-    if (std::ranges::find(seeds, seed) == seeds.end()) seeds.push_back(seed);
+    if (!std::ranges::contains(seeds, seed)) seeds.push_back(seed);
   }
   seeds.resize(std::min(seeds.size(), options_.membership.seeds_max));
   auto restarted = start_participant(next, seeds, invited_by, now);

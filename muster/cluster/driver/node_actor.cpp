@@ -124,7 +124,7 @@ void node_actor::on_stop(context& self) {
   // Keep all listeners for the next join, including those in `inherited_` that this node has not adopted yet.
   std::ranges::move(observers_, std::back_inserter(inherited_.observers));
   std::ranges::move(subscribers_, std::back_inserter(inherited_.subscribers));
-  std::ranges::copy(lease_controller_.lease_holders(), std::back_inserter(inherited_.lease_holders));
+  inherited_.lease_holders.append_range(lease_controller_.lease_holders());
   state_->listeners.with([&](node_listeners& listeners) { listeners = std::move(inherited_); });
   stop_transport(self);
 }
@@ -274,7 +274,7 @@ void node_actor::handle(context& self, node_input::subscription& input) {
 }
 
 void node_actor::subscribe(context& self, const actor_ref<member_news>& subscriber) {
-  if (std::ranges::find(subscribers_, subscriber) != subscribers_.end()) return;
+  if (std::ranges::contains(subscribers_, subscriber)) return;
   subscribers_.push_back(subscriber);
   subscriber.tell(member_news{members_, {}});
   self.watch(subscriber, node_input::subscription{subscriber, /*is_wanted=*/false});

@@ -75,7 +75,7 @@ class arrivals::message final : public actor_kernel::undecoded_message {
 
   ~message() override {
     if (guests::quota* const limit = quota()) limit->release(held_bytes());
-    if (is_used_ || content_.find(actor_kernel::ask_path_prefix) == std::string::npos) return;
+    if (is_used_ || !content_.contains(actor_kernel::ask_path_prefix)) return;
     const arrivals& owner = *to_->owner;
     // If the queue of dead letters is full, drop this one. Its ask then fails at the timeout.
     if (owner.dead_bytes_->load(std::memory_order_relaxed) > owner.state_->inbox.bytes_max()) return;

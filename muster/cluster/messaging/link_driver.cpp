@@ -106,7 +106,7 @@ void link_driver::handle_members(const member_snapshot& snapshot) {
 }
 
 void link_driver::close(const std::shared_ptr<peer_link>& link) {
-  const bool is_ticking = std::ranges::find(ticking_, link) != ticking_.end();
+  const bool is_ticking = std::ranges::contains(ticking_, link);
   if (is_ticking) write(link, link->tick(system_.now()));  // send the final acknowledgement
   link->close();
   report_losses(*link);

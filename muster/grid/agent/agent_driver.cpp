@@ -171,7 +171,7 @@ void agent_driver::call(agents::http_call request, const call_sink& sink) {
 check_guard agent_driver::current_guard() const {
   const auto facts = current()->facts;
   auto urls = facts ? facts->arbiter_endpoints : found_notes_.arbiter_urls;
-  urls.insert(urls.end(), options_.arbiter_endpoints.begin(), options_.arbiter_endpoints.end());
+  urls.append_range(options_.arbiter_endpoints);
   return {options_.settings, std::move(urls)};
 }
 

@@ -90,7 +90,7 @@ result<void> prepare_file(const std::filesystem::path& directory, event_log& log
       fmt::format(
           "{}; the corrupt file is kept as '{}', and the agent continues with the {} instances that are intact; "
           "register the others again",
-          os::damage_in(file, found->damage->message).value().message, kept_as.filename().string(),
+          os::damage_in(file, found->damage->message).error().message, kept_as.filename().string(),
           found->intact_records.size() - found->intact_records.count(boot_key))));
   return {};
 }

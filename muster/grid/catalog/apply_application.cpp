@@ -16,7 +16,7 @@ namespace muster::catalog {
 
 namespace {
 
-[[nodiscard]] tl::unexpected<error> unknown_application(std::string_view name) {
+[[nodiscard]] std::unexpected<error> unknown_application(std::string_view name) {
   return fail(errc::not_found, "application `{}' does not exist", name);
 }
 

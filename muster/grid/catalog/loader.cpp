@@ -59,22 +59,24 @@ result<void> loader::add_to(table target, std::uint64_t key, byte_view value) {
     case table::objects: return add_object_row(state_, key, value);
     case table::adapters: return add_adapter_row(state_, key, value);
     case table::applications:
-      return read_application_row(value).map([&](const auto& found) { applications_.emplace_back(key, found); });
-    case table::rollouts: return decode_rollout(value).map([&](const auto& rolling) { rollouts_[key] = rolling; });
+      return read_application_row(value).transform([&](const auto& found) { applications_.emplace_back(key, found); });
+    case table::rollouts:
+      return decode_rollout(value).transform([&](const auto& rolling) { rollouts_[key] = rolling; });
     case table::instances: return add_instance_row(services, key, value);
     case table::withdrawals:
-      return decode_withdrawal(value).map([&](const auto& found) { services.withdrawals.put(found.adapter, found); });
+      return decode_withdrawal(value).transform(
+          [&](const auto& found) { services.withdrawals.put(found.adapter, found); });
     case table::external_hosts:
-      return decode_host(value).map(
+      return decode_host(value).transform(
           [&](const auto& found) { services.external_hosts.put(found.host.name, {hosted_of(found), key}); });
     case table::tokens:
-      return decode_token(value).map(
+      return decode_token(value).transform(
           [&](const auto& found) { state_editor{state_}.tokens().put(found.hash, {found, key}); });
     case table::rollout_log:
-      return decode_rollout_record(value).map(
+      return decode_rollout_record(value).transform(
           [&](const auto& found) { state_editor{state_}.rollouts().put(found->id, {found, key}); });
     case table::versions:
-      return read_version_row(key, value).map([&](former_version found) {
+      return read_version_row(key, value).transform([&](former_version found) {
         auto& history = histories_[found.application_key];
         history.push_back(std::make_shared<const former_version>(std::move(found)));
       });

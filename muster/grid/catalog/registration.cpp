@@ -59,7 +59,7 @@ const service_check* worst_of(const std::vector<service_check>& checks) noexcept
 edit_summary summary_of(const service_edit& edit) { return std::visit(edit_summariser{}, edit); }
 
 std::string authority_of(std::string_view host, std::uint16_t port) {
-  return host.find(':') == host.npos ? fmt::format("{}:{}", host, port) : fmt::format("[{}]:{}", host, port);
+  return host.contains(':') ? fmt::format("[{}]:{}", host, port) : fmt::format("{}:{}", host, port);
 }
 
 }  // namespace muster::catalog

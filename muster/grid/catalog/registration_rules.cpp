@@ -18,8 +18,7 @@ constexpr std::size_t request_bytes_max = 8192;
 
 result<void> check_command(const std::vector<std::string>& command) {
   const auto whole = fmt::to_string(fmt::join(command, " "));
-  if (!command.empty() && !command.front().empty() && whole.size() <= request_bytes_max &&
-      whole.find('\0') == whole.npos) {
+  if (!command.empty() && !command.front().empty() && whole.size() <= request_bytes_max && !whole.contains('\0')) {
     return {};
   }
   return fail(errc::invalid_argument,

@@ -80,8 +80,7 @@ class trie_node {
   }
   [[nodiscard]] slot* begin() noexcept { return reinterpret_cast<slot*>(this + 1); }
   [[nodiscard]] const slot* begin() const noexcept { return reinterpret_cast<const slot*>(this + 1); }
-  [[nodiscard]] slot& at(std::size_t position) noexcept { return begin()[position]; }
-  [[nodiscard]] const slot& at(std::size_t position) const noexcept { return begin()[position]; }
+  [[nodiscard]] auto& at(this auto& self, std::size_t position) noexcept { return self.begin()[position]; }
   [[nodiscard]] std::size_t position_of(std::uint32_t bit) const noexcept {
     return static_cast<std::size_t>(std::popcount(bitmap_ & (bit - 1)));
   }

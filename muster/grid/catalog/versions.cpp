@@ -102,7 +102,7 @@ result<former_version> read_version_row(std::uint64_t key, byte_view value) {
   former_version out{key, in.u64(), in.u64(), read_stamp(), read_stamp()};
   const auto encoded = in.blob();
   out.descriptor.assign(encoded.begin(), encoded.end());
-  return in.finish("an entry in an application's history").map([&] { return std::move(out); });
+  return in.finish("an entry in an application's history").transform([&] { return std::move(out); });
 }
 
 }  // namespace muster::catalog

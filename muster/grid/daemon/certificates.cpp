@@ -58,7 +58,7 @@ result<Owner> read_pem(const std::filesystem::path& file, auto parse, std::strin
   const owned_buffer buffer{BIO_new_mem_buf(text->data(), static_cast<int>(text->size()))};
   pem_password_cb* const no_password = [](char*, int, int, void*) { return -1; };
   Owner object{buffer ? parse(buffer.get(), nullptr, no_password, nullptr) : nullptr};
-  if (!object && text->find("----------BEGIN") != std::string::npos) {
+  if (!object && text->contains("----------BEGIN")) {
     return fail(errc::invalid_argument, "'{}' lacks a line break between an END line and the next BEGIN line; add it",
                 file.string());
   }
@@ -195,7 +195,7 @@ bool is_plain_host_name(std::string_view name) {
   constexpr std::string_view allowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
   constexpr std::size_t size_max = 253;
   return !name.empty() && name.size() <= size_max && name.find_first_not_of(allowed) == std::string_view::npos &&
-         name.front() != '.' && name.front() != '-' && name.find("..") == std::string_view::npos;
+         name.front() != '.' && name.front() != '-' && !name.contains("..");
 }
 
 /// Formats a host as an entry of `subjectAltName`.
@@ -203,8 +203,7 @@ result<std::string> alternative_name_of(const std::string& host) {
   if (const auto address = config::parse_ip_address(host); address && host != "localhost") {
     return "IP:" + config::to_text(*address);
   }
-  const bool is_bad_address =
-      host.find_first_not_of("0123456789.") == std::string::npos && host.find('.') != std::string::npos;
+  const bool is_bad_address = host.find_first_not_of("0123456789.") == std::string::npos && host.contains('.');
   if (!is_bad_address && is_plain_host_name(host.starts_with("*.") ? host.substr(2) : host)) return "DNS:" + host;
   return fail(errc::invalid_argument, "'{}' is neither an IP address nor a host name", host);
 }

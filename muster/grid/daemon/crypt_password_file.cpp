@@ -99,7 +99,7 @@ bool crypt_password_file::accepts(std::string_view user, std::string_view passwo
   const std::string& hash = hash_to_compare(user);
   const bool is_decoy = &hash == &decoy_hash_;
   // Reject a password with a zero byte, because crypt would ignore everything after that byte.
-  if (password.find('\0') != std::string_view::npos) return false;
+  if (password.contains('\0')) return false;
   const auto scratch = std::make_unique<crypt_data>();
   const char* computed = ::crypt_r(std::string{password}.c_str(), hash.c_str(), scratch.get());
   // On failure, crypt returns null or a text that starts with '*'.

@@ -25,8 +25,7 @@ bool has_terminal() {
 // Whether the PEM text has an encrypted key, in the format of RFC 7468, section 11, or the older one of RFC 1421,
 // section 4.6.1.1.
 bool is_encrypted(std::string_view pem) {
-  return pem.find("-----BEGIN ENCRYPTED PRIVATE KEY-----") != std::string_view::npos ||
-         pem.find("Proc-Type: 4,ENCRYPTED") != std::string_view::npos;
+  return pem.contains("-----BEGIN ENCRYPTED PRIVATE KEY-----") || pem.contains("Proc-Type: 4,ENCRYPTED");
 }
 
 }  // namespace

@@ -12,13 +12,12 @@ result<std::string> read_text_file(const std::filesystem::path& file, std::size_
   const auto content = read_file(file, bytes_max);
   if (!content) return fail(content.error());
   std::string text{content->begin(), content->end()};
-  if (text.find('\0') != std::string::npos) {
+  if (text.contains('\0')) {
     return fail(errc::invalid_argument, "'{}' contains NUL bytes, so it may be UTF-16: save it as UTF-8",
                 file.string());
   }
   // Refuse "a\rb", whose lines are separated by CR alone. Accept "a\r", a single line with a trailing CR.
-  if (line_ends == lone_cr::refused && text.find('\n') == std::string::npos &&
-      text.find('\r') < trim_back(text, " \t\r").size()) {
+  if (line_ends == lone_cr::refused && !text.contains('\n') && text.find('\r') < trim_back(text, " \t\r").size()) {
     return fail(errc::invalid_argument, "the lines of '{}' end with CR alone: save it with LF or CR LF", file.string());
   }
   constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";

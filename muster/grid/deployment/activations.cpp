@@ -12,7 +12,7 @@ void activations::locate(ticket caller, const std::string& id, locator::activati
         fmt::format("{} locate requests are already waiting for servers to start, which is the limit; try again later",
                     waiting_locates_)};
     shared_.effects.answers.emplace_back(caller,
-                                         tl::unexpected{request_failure{failure_origin::replica, std::move(cause)}});
+                                         std::unexpected{request_failure{failure_origin::replica, std::move(cause)}});
     return;
   }
   ++waiting_locates_;
@@ -60,7 +60,8 @@ void activations::advance_searches() {
 }
 
 void activations::fail_all(const request_failure& failure) {
-  for (const auto& [id, pending_search] : std::exchange(searches_, {})) answer(pending_search, tl::unexpected{failure});
+  for (const auto& [id, pending_search] : std::exchange(searches_, {}))
+    answer(pending_search, std::unexpected{failure});
   running_.clear();
 }
 

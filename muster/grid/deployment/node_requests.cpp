@@ -145,7 +145,7 @@ duration node_requests::timeout_for(const node_protocol::command& command) const
 }
 
 void node_requests::finish(requester owner, failure_origin origin, error cause) {
-  finished_.emplace_back(std::move(owner), tl::unexpected{request_failure{origin, std::move(cause)}});
+  finished_.emplace_back(std::move(owner), std::unexpected{request_failure{origin, std::move(cause)}});
 }
 
 }  // namespace muster::deployment

@@ -213,7 +213,7 @@ void node_tracker::on_rival_refused(const std::string& node, const std::string& 
 void node_tracker::handle_request(ticket caller, const std::string& node, node_protocol::command command, instant now) {
   shared_.now = now;
   if (is_stopped_) {
-    shared_.effects.answers.emplace_back(caller, tl::unexpected{stop_failure()});
+    shared_.effects.answers.emplace_back(caller, std::unexpected{stop_failure()});
   } else {
     requests_.start(caller, node, std::move(command));
   }
@@ -223,7 +223,7 @@ void node_tracker::handle_locate(ticket caller, const std::string& id, locator::
                                  instant now) {
   shared_.now = now;
   if (is_stopped_) {
-    shared_.effects.answers.emplace_back(caller, tl::unexpected{stop_failure()});
+    shared_.effects.answers.emplace_back(caller, std::unexpected{stop_failure()});
   } else {
     activations_.locate(caller, id, std::move(candidates));
   }

@@ -1,10 +1,9 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <string>
 #include <vector>
-
-#include <tl/expected.hpp>
 
 #include "muster/base/error.hpp"
 #include "muster/grid/node/protocol/inspection.hpp"
@@ -24,7 +23,7 @@ struct request_failure {
 
 /// The outcome of any request to a node. The value is `std::monostate` unless the request reads a file or calls an
 /// admin facet.
-using request_outcome = tl::expected<node_protocol::inspection_result, request_failure>;
+using request_outcome = std::expected<node_protocol::inspection_result, request_failure>;
 
 /// How the nodes have carried out a change of applications. A node that was already down is in neither list: it gets
 /// its servers when it connects.

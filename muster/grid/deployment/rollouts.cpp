@@ -1,7 +1,6 @@
 #include "muster/grid/deployment/rollouts.hpp"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 namespace muster::deployment {
@@ -42,7 +41,7 @@ void rollouts::handle_confirmation(const std::string& node, const confirmation& 
       continue;
     }
     if (!confirmed.changes.contains(change.last_serial)) continue;
-    std::ranges::copy(confirmed.failures, std::back_inserter(change.outcome.failures));
+    change.outcome.failures.append_range(confirmed.failures);
     if (!assignments_.is_pending(node, change.last_serial)) change.pending_nodes.erase(node);
   }
   advance_all();
@@ -61,7 +60,7 @@ void rollouts::tick() {
 
 void rollouts::give_up_all() {
   for (auto& change : running_) {
-    std::ranges::copy(change.pending_nodes, std::back_inserter(change.outcome.unconfirmed));
+    change.outcome.unconfirmed.append_range(change.pending_nodes);
     change.pending_nodes.clear();
     // Skip `decide_deletion`: the nodes' sessions are about to end, so no node can be told to delete the data of
     // removed servers.

@@ -43,7 +43,7 @@ result<std::string> read_or_create_token(const std::string& file) {
   }
   if (text.error().code != errc::not_found) return fail(text.error());
   auto token = os::make_bearer_token();
-  return os::create_new_file(file, token + '\n', os::secret_file_mode).map([&] { return token; });
+  return os::create_new_file(file, token + '\n', os::secret_file_mode).transform([&] { return token; });
 }
 
 bool needs_first_token(const registry::published_state& state, const std::string& file) {

@@ -16,7 +16,7 @@ constexpr std::array<std::uint8_t, 8> frame_prefix{'I', 'c', 'e', 'P', 1, 0, 1, 
 constexpr std::size_t frame_size_offset = 10;
 constexpr std::uint8_t is_compressed = 2;
 
-tl::unexpected<error> malformed() { return fail(errc::corrupt, "the client does not speak Ice's protocol"); }
+std::unexpected<error> malformed() { return fail(errc::corrupt, "the client does not speak Ice's protocol"); }
 
 /// Decompresses a frame's body with bzip2. The body begins with the frame's uncompressed size.
 result<bytes> decompress(byte_view body) {

@@ -61,7 +61,7 @@ class threaded_server final : public server {
     port_number_ = acceptor->local_endpoint().port();
     const auto& host = options_.wanted.host;
     proxy_ = fmt::format("{}/Locator:tcp -h {} -p {}", options_.instance_name,
-                         host.find(':') == host.npos ? host : '"' + host + '"', port_number_);
+                         host.contains(':') ? '"' + host + '"' : host, port_number_);
     port_.emplace(*std::move(acceptor), std::bind_front(&threaded_server::take, this), log_);
     return {};
   }
@@ -221,8 +221,9 @@ class threaded_server final : public server {
     if (call->request.operation == "findObjectById") {
       // Also update the cache of this node's own objects, because the object may have been removed, or moved to another
       // node.
-      const auto stored =
-          locator::read_identity(call->request.params).map([](const auto& asked) { return request_for(asked.params); });
+      const auto stored = locator::read_identity(call->request.params).transform([](const auto& asked) {
+        return request_for(asked.params);
+      });
       if (stored && own_objects_.find(*stored) != nullptr) own_objects_.note(*stored, answer);
     }
     constexpr std::size_t null_reply_bytes = locator::encapsulation_header_bytes + sizeof locator::null_proxy;

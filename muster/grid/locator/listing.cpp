@@ -139,8 +139,8 @@ std::vector<std::string_view> list_adapter_ids(const view& current) {
   std::sort(adapters.begin(), adapters.end(),
             [](std::string_view left, std::string_view right) { return key_less(left, right); });
   std::sort(groups.begin(), groups.end());
-  deployed.insert(deployed.end(), adapters.begin(), adapters.end());
-  deployed.insert(deployed.end(), groups.begin(), groups.end());
+  deployed.append_range(adapters);
+  deployed.append_range(groups);
   return deployed;
 }
 

@@ -10,9 +10,9 @@ namespace muster::locator {
 class pattern {
  public:
   explicit constexpr pattern(std::string_view text) noexcept
-      : has_wildcard_{text.empty() || text.find('*') != std::string_view::npos},
+      : has_wildcard_{text.empty() || text.contains('*')},
         prefix_{text.substr(0, text.find('*'))},
-        suffix_{text.find('*') == std::string_view::npos ? std::string_view{} : text.substr(text.find('*') + 1)} {}
+        suffix_{text.contains('*') ? text.substr(text.find('*') + 1) : std::string_view{}} {}
 
   [[nodiscard]] constexpr bool matches_everything() const noexcept {
     return has_wildcard_ && prefix_.empty() && suffix_.empty();

@@ -21,9 +21,7 @@ std::string on_one_line(std::string text) {
 std::string escape(std::string_view text, std::string_view reserved) {
   const std::size_t first = text.find_first_not_of(' ');
   const std::size_t last = text.find_last_not_of(' ');
-  const auto is_special = [&](std::size_t i) {
-    return i < first || i > last || reserved.find(text[i]) != std::string_view::npos;
-  };
+  const auto is_special = [&](std::size_t i) { return i < first || i > last || reserved.contains(text[i]); };
   std::string out;
   out.reserve(text.size());
   for (std::size_t i = 0; i < text.size(); ++i) {
@@ -37,7 +35,7 @@ std::string escape(std::string_view text, std::string_view reserved) {
 /// Escapes a property name. A trailing backslash is doubled, because it would otherwise escape the `=` in `name=value`.
 std::string escaped_name(std::string_view name) { return escape(name, "#=") + (name.ends_with('\\') ? "\\" : ""); }
 
-bool concerns_tls(std::string_view text) { return text.find("IceSSL") != text.npos; }
+bool concerns_tls(std::string_view text) { return text.contains("IceSSL"); }
 
 /// Whether the server has any IceSSL setting. Such a server cannot use the local locator: it may register adapters with
 /// its own certificate, which only a replica can verify.

@@ -54,7 +54,7 @@ void take_unquoted(std::string_view& rest, std::string& value) {
     } else if (const char escaped = rest.empty() ? '\n' : take_character(rest); escaped != '\n') {
       value += escaped;
     }
-    if (blanks.find(next) == std::string_view::npos) kept = value.size();
+    if (!blanks.contains(next)) kept = value.size();
   }
   value.resize(kept);
 }
@@ -72,7 +72,7 @@ std::string_view name_in(std::string_view key) {
 /// Whether a shell would see a comment in the rest of this line, which follows the character `previous`.
 bool has_comment(char previous, std::string_view rest) {
   const auto line = rest.substr(0, rest.find('\n'));
-  return (line.starts_with('#') && previous != '=') || line.find(" #") != line.npos || line.find("\t#") != line.npos;
+  return (line.starts_with('#') && previous != '=') || line.contains(" #") || line.contains("\t#");
 }
 
 std::string warning_about(const std::vector<std::ptrdiff_t>& lines) {
@@ -85,7 +85,7 @@ std::string warning_about(const std::vector<std::ptrdiff_t>& lines) {
 }  // namespace
 
 result<environment_text> parse_environment_text(std::string_view text) {
-  if (text.find('\0') != std::string_view::npos) {
+  if (text.contains('\0')) {
     return fail(errc::invalid_argument, "it contains NUL bytes, so it may be UTF-16: save it as UTF-8");
   }
   constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";

@@ -477,7 +477,7 @@ void node::send_reports() {
         version >= node_protocol::version_with_agents ? std::optional{shared_.settings.runs_programs} : std::nullopt;
     changes.has_warnings = version >= node_protocol::version_with_warnings;
     changes.has_ends = version >= node_protocol::version_with_usage;
-    if (std::ranges::find(reported_links_, link) == reported_links_.end()) {
+    if (!std::ranges::contains(reported_links_, link)) {
       shared_.effects.messages.push_back({link, node_protocol::report{statuses(), changes.node, changes.runs_programs,
                                                                       changes.has_warnings, changes.has_ends}});
     } else if (!changes.servers.empty() || has_new_condition) {

@@ -138,7 +138,7 @@ void replica_sessions::handle(link_id link, const node_protocol::replica_status&
   learn_replicas_from(replica_of(link));
   review(replica_of(link));
   for (const auto& address : message.replicas) {
-    if (std::ranges::find(old_status.replicas, address) != old_status.replicas.end()) continue;
+    if (std::ranges::contains(old_status.replicas, address)) continue;
     // Connect at once and reset the backoff, because the listed replica has just become active.
     if (auto* peer = find_or_add(address.internal); peer != nullptr && !peer->link) {
       peer->retry_backoff.reset();

@@ -28,7 +28,7 @@ disruption::kind kind_of_step(const std::string& id, const record& progress, con
 std::string find_unfit_node(const record& progress, const scope& changes, const grid_view& grid) {
   auto servers = changes.target;
   if (stored_direction(progress) == direction::back) {
-    servers.insert(servers.end(), changes.removed.begin(), changes.removed.end());
+    servers.append_range(changes.removed);
   }
   for (const auto& id : servers) {
     const auto server = grid.server(id);

@@ -40,7 +40,7 @@ result<record> plan(record options, const std::vector<std::string>& servers, con
     const auto server = grid.server(step.server);
     return !server.serves || server.is_faulty;
   });
-  return leave_out_down_nodes(options, skips_down_nodes(options), grid).map([&] { return std::move(options); });
+  return leave_out_down_nodes(options, skips_down_nodes(options), grid).transform([&] { return std::move(options); });
 }
 
 bool skips_down_nodes(const record& progress) {

@@ -66,8 +66,8 @@ std::vector<std::string> format_mentioned_properties(const config::property_map&
     const auto& [name, value] = property;
     if (value.empty() || (!name.starts_with("Ice.") && !name.starts_with("IceSSL."))) continue;
     const std::string needle = value.size() >= unquoted_length_min ? value : fmt::format("`{}'", value);
-    const bool mentions_value = text.find(needle) != std::string_view::npos;
-    if (mentions_value || text.find(name) != std::string_view::npos) out.push_back(format_property(property));
+    const bool mentions_value = text.contains(needle);
+    if (mentions_value || text.contains(name)) out.push_back(format_property(property));
   }
   return out;
 }
@@ -79,9 +79,8 @@ std::string explain_start_failure(const config::property_map& properties, const 
   constexpr std::string_view tls_prefix = "IceSSL: ";
   if (const auto position = text.find(tls_prefix); position != std::string::npos) {
     const auto reason = std::string_view{text}.substr(position + tls_prefix.size());
-    const auto cause = std::ranges::find_if(tls_causes, [&](const tls_cause& candidate) {
-      return reason.find(candidate.phrase) != std::string_view::npos;
-    });
+    const auto cause =
+        std::ranges::find_if(tls_causes, [&](const tls_cause& candidate) { return reason.contains(candidate.phrase); });
     if (cause != tls_causes.end()) {
       return fmt::format("{}: {}; expected {}",
                          fmt::join(format_properties_if_set(properties, cause->properties), ", "), reason,
@@ -89,12 +88,12 @@ std::string explain_start_failure(const config::property_map& properties, const 
     }
   }
   const auto mentioned = format_mentioned_properties(properties, text);
-  if (!mentioned.empty() && text.find("unable to load entry point") != std::string::npos) {
+  if (!mentioned.empty() && text.contains("unable to load entry point")) {
     return fmt::format("{}: the plug-in cannot be loaded ({}); remove the property, or {}", fmt::join(mentioned, ", "),
                        text, plugin_rebuild_advice);
   }
   if (const auto user = config::value_of(properties, "Ice.ChangeUser");
-      !user.empty() && text.find(std::strerror(EPERM)) != std::string::npos) {
+      !user.empty() && text.contains(std::strerror(EPERM))) {
     return fmt::format("Ice.ChangeUser={}: only root can change its user; start as root, or remove the property", user);
   }
   if (mentioned.empty()) return fmt::format("Ice cannot start with these properties: {}", text);

@@ -51,7 +51,7 @@ std::string publishable_endpoints(const Ice::ObjectAdapterPtr& adapter) {
   std::string out;
   for (const auto& endpoint : adapter->getPublishedEndpoints()) {
     // Skip link-local addresses, which other hosts cannot use.
-    if (endpoint->toString().find("-h \"fe80:") != std::string::npos) continue;
+    if (endpoint->toString().contains("-h \"fe80:")) continue;
     if (!out.empty()) out += ':';
     out += endpoint->toString();
   }

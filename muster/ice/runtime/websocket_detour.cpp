@@ -53,7 +53,7 @@ class websocket_detour final : public cluster::transport {
   transport& transport_for(const std::string& address) const {
     // Use Muster's own transport unless the address has a WebSocket endpoint. Addresses are in canonical form, so a
     // text search finds such an endpoint.
-    if (!net::is_websocket(address) && address.find(":ws") == std::string::npos) return *own_;
+    if (!net::is_websocket(address) && !address.contains(":ws")) return *own_;
     const std::lock_guard lock{mutex_};
     if (auto receiver = std::move(receiver_)) {
       if (auto made = cluster_transport::make(options_, log_)) {

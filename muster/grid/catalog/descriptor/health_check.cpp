@@ -34,7 +34,7 @@ bool read_target(std::string_view text, health_check& check) {
     text.remove_prefix(4);
     check.protocol = check_protocol::tcp;
     check.host = "localhost";
-    return text.find(':') == std::string_view::npos ? read_positive(text, check.port) : read_authority(text, check);
+    return text.contains(':') ? read_authority(text, check) : read_positive(text, check.port);
   }
   if (text.starts_with("grpc:") || text.starts_with("grpcs:")) {
     check.protocol = text.starts_with("grpcs:") ? check_protocol::grpcs : check_protocol::grpc;
@@ -94,7 +94,7 @@ void move_login_to_header(std::string& url, std::vector<std::string>& headers) {
   const auto written = authority.substr(0, at);
   auto login = percent_decode(written);
   if (!login) return;  // leave a URL with a bad percent escape unchanged; validation rejects it later
-  if (written.find(':') == std::string_view::npos) *login += ':';
+  if (!written.contains(':')) *login += ':';
   const auto is_login = [](const std::string& header) { return in_lower_case(header).starts_with("authorization:"); };
   if (std::ranges::none_of(headers, is_login)) headers.push_back("Authorization: Basic " + to_base64(*login));
   url.erase(url.find("//") + 2, at + 1);

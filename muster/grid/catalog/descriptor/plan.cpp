@@ -42,7 +42,7 @@ class second_pass {
 
  private:
   void visit(std::string& text) {
-    if (text.find("${") != std::string::npos) text = substitute_deferred(text, facts_, budget_);
+    if (text.contains("${")) text = substitute_deferred(text, facts_, budget_);
   }
   void visit(IceGrid::ServiceInstanceDescriptor& instance) {
     instance.descriptor = resolved_copy(*instance.descriptor);
@@ -162,7 +162,7 @@ class configuration_writer {
       write_adapter(adapter);
     }
     for (const auto& database : communicator.dbEnvs) write_database(database);
-    plan_.logs.insert(plan_.logs.end(), communicator.logs.begin(), communicator.logs.end());
+    plan_.logs.append_range(communicator.logs);
     bool has_heading = false;
     for (const auto& entry : communicator.propertySet.properties) {
       if (written_names.contains(entry.name)) continue;
@@ -232,7 +232,7 @@ result<server_plan> make_plan(const server_entry& entry, const node_facts& facts
   if (has_session_activation(entry)) plan.allocation = owner.allocation;
   // Clear a `user` that contains `${session.id}` while no session has allocated the server. The variable is still
   // unexpanded, so the value is not a valid account.
-  if (plan.allocation == 0 && entry.server->user.find("${session.id}") != std::string::npos) plan.user.clear();
+  if (plan.allocation == 0 && entry.server->user.contains("${session.id}")) plan.user.clear();
   return plan;
 }
 

@@ -14,7 +14,7 @@ constexpr std::size_t problem_cost_bytes = 512;  // how much each problem counts
 /// Whether `value` has no variables and is within the size limit, so that substitution can be skipped. This is the
 /// common case.
 [[nodiscard]] bool is_plain_text(std::string_view value) noexcept {
-  return value.size() < text_bytes_max && value.find('$') == std::string_view::npos;
+  return value.size() < text_bytes_max && !value.contains('$');
 }
 
 }  // namespace
@@ -113,7 +113,7 @@ std::string descriptor_scope::text(std::string_view value, std::string_view attr
 }
 
 std::string descriptor_scope::description(std::string_view value) const {
-  if (value.find("${") != std::string_view::npos) return text(value, "description");
+  if (value.contains("${")) return text(value, "description");
   return std::string{spend(value.size()) ? value : std::string_view{}};
 }
 

@@ -70,7 +70,7 @@ result<service_instance> read_service_properties(const IceGrid::ServerDescriptor
   auto sample = out;
   if (sample.name.empty()) sample.name = "adapter";
   // Skip the validation of an address with a variable such as `${node.hostname}`, whose value is not known yet.
-  if (sample.address.find("${") != std::string::npos) sample.address.clear();
+  if (sample.address.contains("${")) sample.address.clear();
   const auto valid = check_limits(sample);
   if (!valid) return fail(valid.error().code, "Muster.Service.*: {}", valid.error().message);
   return out;

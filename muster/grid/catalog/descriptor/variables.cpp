@@ -19,7 +19,7 @@ constexpr auto other_predefined_variables =
                                      "server.distrib", "service", "service.data", "session.id"});
 
 [[nodiscard]] bool is_machine_variable(std::string_view name) noexcept {
-  return name.starts_with("node.") && std::ranges::find(machine_variables, name) != machine_variables.end();
+  return name.starts_with("node.") && std::ranges::contains(machine_variables, name);
 }
 
 /// Literal text, and the variable reference (`${name}`) that follows it, if any.
@@ -50,7 +50,7 @@ struct text_piece {
   return piece;
 }
 
-[[nodiscard]] tl::unexpected<error> nests_too_deeply(std::string_view name) {
+[[nodiscard]] std::unexpected<error> nests_too_deeply(std::string_view name) {
   return fail(errc::invalid_argument, "variable {} nests more than {} variables deep", quote_value(name), nesting_max);
 }
 
@@ -202,8 +202,7 @@ const std::string* variables::find(std::string_view name) const {
 }
 
 bool is_predefined(std::string_view name) noexcept {
-  return is_machine_variable(name) ||
-         std::ranges::find(other_predefined_variables, name) != other_predefined_variables.end();
+  return is_machine_variable(name) || std::ranges::contains(other_predefined_variables, name);
 }
 
 std::string substitute_deferred(std::string_view text, const variables::values& facts, work_budget& budget) {

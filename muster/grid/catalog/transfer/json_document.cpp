@@ -69,7 +69,7 @@ std::size_t line_number_at(std::string_view text, std::size_t offset) {
 }
 
 result<boost::json::value> parse_document(std::string_view text) {
-  if (text.find('\0') != std::string_view::npos) {
+  if (text.contains('\0')) {
     return fail(errc::invalid_argument, "the file is binary or in UTF-16; it must be JSON in UTF-8");
   }
   if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);

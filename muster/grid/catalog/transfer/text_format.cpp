@@ -105,7 +105,7 @@ class json_reader {
   void check_names(const json::object& from, const name_list& names, const std::string& path) {
     for (const auto& entry : from) {
       const std::string_view name = entry.key();
-      if (std::ranges::find(names, name) != names.end()) continue;
+      if (std::ranges::contains(names, name)) continue;
       return refuse(member_path(path, name), fmt::format("no such member; the members are {}", fmt::join(names, ", ")));
     }
   }

@@ -49,7 +49,7 @@ bool take_authority(http_request& request) {
   const auto& host = request.headers["host"] = target.substr(start, end - start);
   target.erase(0, end);
   if (!target.starts_with('/')) target.insert(0, "/");
-  return !host.empty() && !host.starts_with(':') && host.find('@') == host.npos;
+  return !host.empty() && !host.starts_with(':') && !host.contains('@');
 }
 
 }  // namespace

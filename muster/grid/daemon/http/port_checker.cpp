@@ -24,7 +24,7 @@ namespace muster::os {
 namespace {
 
 std::string authority_of(const std::string& host, std::uint16_t port) {
-  const bool is_version_6 = host.find(':') != std::string::npos;
+  const bool is_version_6 = host.contains(':');
   return fmt::format("{}:{}", is_version_6 ? "[" + host + "]" : host, port);
 }
 

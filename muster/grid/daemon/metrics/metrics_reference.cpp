@@ -32,7 +32,7 @@ std::string labels_and_values(const prometheus::MetricFamily& family) {
     std::vector<std::string> values;
     for (const auto& sample : family.metric) {
       const std::string& value = sample.label[index].value;
-      if (value.empty() || std::ranges::find(values, value) != values.end()) continue;
+      if (value.empty() || std::ranges::contains(values, value)) continue;
       out += fmt::format("{}`{}`", values.empty() ? ": " : ", ", value);
       values.push_back(value);
     }

@@ -24,8 +24,7 @@ std::string local_url_of(const agent_settings& agent) {
   const auto& host = agent.http.host;
   const auto port = agent.http.port;
   if (host == "0.0.0.0" || host == "::") return fmt::format("http://127.0.0.1:{}", port);
-  return host.find(':') != std::string::npos ? fmt::format("http://[{}]:{}", host, port)
-                                             : fmt::format("http://{}:{}", host, port);
+  return host.contains(':') ? fmt::format("http://[{}]:{}", host, port) : fmt::format("http://{}:{}", host, port);
 }
 
 result<std::optional<agent_settings>> read_agent_settings(const property_map& properties) {

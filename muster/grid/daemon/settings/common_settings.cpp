@@ -98,7 +98,7 @@ property_map discovery_plugin_properties(const property_map& properties) {
     const auto& [name, value] = *it;
     if (value.empty() || value == "0") continue;
     // The operator may give the plug-in any name, so also search the value, which names the plug-in's entry point.
-    if (name == "Ice.Plugin.IceLocatorDiscovery" || value.find("IceLocatorDiscovery") != std::string::npos) {
+    if (name == "Ice.Plugin.IceLocatorDiscovery" || value.contains("IceLocatorDiscovery")) {
       out.insert(*it);
     }
   }
@@ -153,7 +153,7 @@ result<void> check_instance_name(std::string_view name, const locator_settings& 
 result<void> check_default_protocol(const property_map& properties) {
   constexpr std::string_view protocols = "tcp, ssl, ws, wss";
   const std::string protocol = value_of(properties, "Ice.Default.Protocol");
-  if (!protocol.empty() && std::ranges::find(cluster_transports, protocol) == cluster_transports.end()) {
+  if (!protocol.empty() && !std::ranges::contains(cluster_transports, protocol)) {
     return fail(errc::invalid_argument, "Ice.Default.Protocol={}: it must be one of {}", protocol, protocols);
   }
   return {};

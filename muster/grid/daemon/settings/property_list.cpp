@@ -8,7 +8,7 @@
 namespace muster::config {
 namespace {
 
-bool is_one_of(char c, std::string_view characters) { return characters.find(c) != std::string_view::npos; }
+bool is_one_of(char c, std::string_view characters) { return characters.contains(c); }
 
 result<std::vector<std::string>> split_entries(std::string_view list) {
   std::vector<std::string> entries(1);

@@ -46,7 +46,7 @@ bool shows_allowed_range(const property_spec& spec) {
     case value_kind::mebibytes:
     case value_kind::bytes:
     case value_kind::percent: return true;
-    case value_kind::integer: return spec.name.find("Trace.") == std::string_view::npos;
+    case value_kind::integer: return !spec.name.contains("Trace.");
     default: return false;
   }
 }

@@ -59,8 +59,8 @@ bool has_known_prefix(const property_map& properties, const std::string& name) {
   const std::string prefix = name.substr(0, name.find('.'));
   if (prefix == name) return false;
   if (prefix == "cluster") return properties.contains("IceGrid.Registry.Client.Endpoints");  // only a replica joins one
-  return std::ranges::find(known_prefixes, prefix) != known_prefixes.end() ||
-         properties.contains("Ice.Plugin." + prefix) || properties.contains("Ice.Plugin." + prefix + ".cpp");
+  return std::ranges::contains(known_prefixes, prefix) || properties.contains("Ice.Plugin." + prefix) ||
+         properties.contains("Ice.Plugin." + prefix + ".cpp");
 }
 
 /// Whether Ice reads the property as a number. Muster checks such values itself, because Ice's own warning about a bad

@@ -28,7 +28,7 @@ result<std::string> read_dns_name(value_reader& reader, std::string_view propert
   constexpr std::size_t bytes_max = 63;
   auto name = in_lower_case(reader.text(property));
   if (name.ends_with('.')) name.pop_back();
-  const bool has_empty_label = fmt::format(".{}.", name).find("..") != name.npos;
+  const bool has_empty_label = fmt::format(".{}.", name).contains("..");
   if (name.size() <= bytes_max && !has_empty_label && is_word_with(punctuation, name)) return name;
   return fail(errc::invalid_argument,
               "{}={}: expected a name of up to {} letters, digits or any of the characters \"{}\"", property,

@@ -26,7 +26,7 @@ void remove_from_load_order(property_map& properties, std::string_view plugin) {
 bool remove_crypt_plugin(property_map& properties) {
   std::vector<std::string> plugin_properties;
   for (const auto& [name, value] : properties) {
-    if (name.starts_with(plugin_prefix) && value.find(":createCryptPermissionsVerifier") != std::string::npos) {
+    if (name.starts_with(plugin_prefix) && value.contains(":createCryptPermissionsVerifier")) {
       plugin_properties.push_back(name);
     }
   }

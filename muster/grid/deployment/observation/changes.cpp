@@ -54,12 +54,12 @@ const server_status* find_status(const deployment::grid_state& nodes, std::strin
 void append_adapter_changes(notification_list& list, const std::string& node, const std::vector<active_adapter>& before,
                             const std::vector<active_adapter>& after) {
   for (const auto& adapter : before) {
-    if (std::ranges::find(after, adapter.id, &active_adapter::id) == after.end()) {
+    if (!std::ranges::contains(after, adapter.id, &active_adapter::id)) {
       append(list, server_adapter_changed{node, {.id = adapter.id}});
     }
   }
   for (const auto& adapter : after) {
-    if (std::ranges::find(before, adapter) == before.end()) append(list, server_adapter_changed{node, adapter});
+    if (!std::ranges::contains(before, adapter)) append(list, server_adapter_changed{node, adapter});
   }
 }
 

@@ -65,7 +65,7 @@ void feed::enqueue(topic subject, const notification_list& changes) {
       unsubscribe(id);
       continue;
     }
-    observer.waiting.insert(observer.waiting.end(), changes.begin(), changes.end());
+    observer.waiting.append_range(changes);
     if (!observer.is_delivering) ready_to_deliver_.insert(id);
   }
 }

@@ -62,7 +62,7 @@ result<void> check_host(std::string_view header, const host_rules& rules) {
   const bool is_address = name.starts_with('[') || has_only(name, "0123456789.");
   // Accept the names by which containers reach their host. No web site can own them.
   const bool is_container_host = name == "host.docker.internal" || name == "host.containers.internal";
-  if (is_address || is_container_host || name.find('.') == name.npos || is_below("consul") || is_below(rules.domain) ||
+  if (is_address || is_container_host || !name.contains('.') || is_below("consul") || is_below(rules.domain) ||
       std::ranges::count(rules.names, name, in_lower_case) != 0) {
     return {};
   }

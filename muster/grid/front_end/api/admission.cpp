@@ -6,7 +6,7 @@
 namespace muster::api {
 namespace {
 
-verdict refusal(const error& cause, unsigned status = 0) { return {tl::unexpected{to_response(cause, status)}}; }
+verdict refusal(const error& cause, unsigned status = 0) { return {std::unexpected{to_response(cause, status)}}; }
 
 /// Rejects a request with status 401, which asks the sender for credentials.
 verdict challenge(std::string message) { return refusal({errc::permission_denied, std::move(message)}, 401); }

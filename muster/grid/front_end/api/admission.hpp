@@ -37,7 +37,7 @@ struct admission_rules {
                                          const browser_headers& headers, bool uses_tls);
 
 /// The admitted caller, or the HTTP response that rejects the request.
-using admission = tl::expected<principal, response>;
+using admission = std::expected<principal, response>;
 
 struct verdict {
   api::admission admission;

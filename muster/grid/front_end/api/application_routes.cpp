@@ -26,7 +26,7 @@ struct valid_application {
 
 result<valid_application> read_valid_application(const call& asked) {
   const auto default_templates = [&]() -> result<IceGrid::ApplicationDescriptor> {
-    return asked.replica.administration->default_templates().map_error(
+    return asked.replica.administration->default_templates().transform_error(
         [](const auto& refusal) { return refusal.cause; });
   };
   auto loaded = read_application_body(asked.body, {.default_templates = default_templates});
@@ -38,7 +38,7 @@ result<valid_application> read_valid_application(const call& asked) {
   }
   adopt_defaults_of_ice_38(loaded->descriptor, expanded, asked.state->view.state);
   auto warnings = std::move(loaded->warnings);
-  warnings.insert(warnings.end(), expanded.warnings.begin(), expanded.warnings.end());
+  warnings.append_range(expanded.warnings);
   std::set<std::string> unseen;
   for (const auto& server : expanded.servers) unseen.insert(server.node);
   for (const auto& node : asked.replica.administration->seen_node_names()) unseen.erase(node);
@@ -136,7 +136,7 @@ result<registry::update_policy> policy_of(const call& asked) {
                 "'delay' needs rolling=true, and 'restart' cannot be combined with rolling=true");
   }
   if (*rolls && *is_forced) return fail(errc::invalid_argument, "'force' cannot be combined with rolling=true");
-  return common_policy_of(asked, *waits, *rolls).map([&](registry::update_policy policy) {
+  return common_policy_of(asked, *waits, *rolls).transform([&](registry::update_policy policy) {
     policy.spares_rollout = !*is_forced;
     if (asked.target.parameters.contains("restart")) {
       policy.restarts = *restarts ? registry::restarts::allowed : registry::restarts::refused;

@@ -27,11 +27,11 @@ void gatekeeper::admit(const credentials& sender, right needed, admission_done d
   // Count rejected tokens separately from failed logins, so that a script with a revoked token does not block logins.
   const auto key = sender.address + " with tokens";
   const auto delay = delay_of(source_at(key));
-  done(tl::unexpected{delay ? *delay : count_failure(key)});
+  done(std::unexpected{delay ? *delay : count_failure(key)});
 }
 
 void gatekeeper::refuse_waiting() {
-  const admission refusal = tl::unexpected{to_response({errc::unavailable, "the replica is shutting down"})};
+  const admission refusal = std::unexpected{to_response({errc::unavailable, "the replica is shutting down"})};
   for (const auto& [address, from] : std::exchange(sources_, {})) {
     for (const auto& waiting : from.attempts) waiting.done(refusal);
   }
@@ -40,14 +40,14 @@ void gatekeeper::refuse_waiting() {
 void gatekeeper::verify_next(const std::string& address) {
   auto& from = sources_.at(address);
   if (const auto delay = delay_of(from)) {
-    for (const auto& waiting : std::exchange(from.attempts, {})) waiting.done(tl::unexpected{*delay});
+    for (const auto& waiting : std::exchange(from.attempts, {})) waiting.done(std::unexpected{*delay});
   }
   if (from.attempts.empty()) return;
   const auto conclude = [this, address, &from](const result<bool>& accepted) {
     const auto checked = from.attempts.front();
     admission outcome{principal{*checked.login.user, right::admin}};
     if (!accepted.value_or(false)) {
-      outcome = tl::unexpected{accepted ? count_failure(address) : to_response(accepted.error())};
+      outcome = std::unexpected{accepted ? count_failure(address) : to_response(accepted.error())};
     }
     // Give this result to all waiting logins that have the same credentials. If the verifier fails, all waiting logins
     // fail, because each would otherwise wait for its own timeout.

@@ -148,7 +148,7 @@ void promote_replica(const call& asked) {
 void rejoin_replica(const call& asked) {
   asked.replica.service.roles().rejoin(asked.name, [asked](const result<replication::serial>& outcome) {
     asked.replica.service.audit().add({asked.caller, "rejoin_replica", asked.name},
-                                      outcome.map([](auto) { return replication::serial{}; }));
+                                      outcome.transform([](auto) { return replication::serial{}; }));
     outcome ? asked.then(list_replicas)({}) : asked.refuse(outcome.error());
   });
 }

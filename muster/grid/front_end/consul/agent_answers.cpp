@@ -88,7 +88,7 @@ class local_health {
     json::array checks;
     const auto add_checks = [&](const catalog::registration* owner, const std::vector<catalog::service_check>& more) {
       for (const auto& check : more) checks.emplace_back(check_json(local_node_of(in_, record), owner, check));
-      all.insert(all.end(), more.begin(), more.end());
+      all.append_range(more);
     };
     add_checks(&record, record.checks);
     if (in_.state.local.host) add_checks(/*owner=*/nullptr, in_.state.local.host->checks);

@@ -154,7 +154,7 @@ result<written> node_text(const reading& in, bool is_list) {
   for (const auto& [id, one] : by_id) {
     is_list ? out.add(service_json(*one)) : out.add(id, service_json(*one));
   }
-  return out.finish().map([&](const written& listed) {
+  return out.finish().transform([&](const written& listed) {
     return written{fmt::format(R"({{"Node":{},"Services":{}}})", serialize_json(node_json(in, {host, in.wanted.name})),
                                listed.body)};
   });

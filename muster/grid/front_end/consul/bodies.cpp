@@ -200,7 +200,7 @@ auto read_body(std::string_view body, const Read& read) {
   result<void> outcome;
   const auto document = parse_body(body, outcome);
   auto content = read(document, outcome);
-  return outcome.map([&] { return std::move(content); });
+  return outcome.transform([&] { return std::move(content); });
 }
 
 }  // namespace
@@ -266,13 +266,13 @@ result<catalog::deregister_external> read_catalog_removal(std::string_view body,
 result<catalog::registration> read_service_object(const json::value& object) {
   result<void> outcome;
   auto record = read_service(object, sender::file, outcome);
-  return outcome.map([&] { return std::move(record); });
+  return outcome.transform([&] { return std::move(record); });
 }
 
 result<catalog::put_check> read_check_object(const json::value& object) {
   result<void> outcome;
   auto edit = read_separate_check(object, sender::file, outcome);
-  return outcome.map([&] { return std::move(edit); });
+  return outcome.transform([&] { return std::move(edit); });
 }
 
 result<catalog::report_check> read_update_body(std::string_view check_id, std::string_view body) {

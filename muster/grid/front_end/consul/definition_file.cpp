@@ -112,14 +112,15 @@ result<catalog::service_edit> read_defined_service(json::value& service) {
   if (auto* mesh = field_in(service, "connect"); mesh != nullptr && field_in(*mesh, "sidecar_service") != nullptr) {
     *mesh = true;
   }
-  return read_service_object(service).map([](auto record) { return catalog::register_instance{std::move(record)}; });
+  return read_service_object(service).transform(
+      [](auto record) { return catalog::register_instance{std::move(record)}; });
 }
 
 result<catalog::service_edit> read_defined_check(json::value& check) {
   if (const auto* id = field_in(check, "id"); id != nullptr && field_in(check, "name") == nullptr) {
     check.get_object().emplace("name", json::value(*id));
   }
-  return read_check_object(check).map([](auto edit) { return catalog::service_edit{std::move(edit)}; });
+  return read_check_object(check).transform([](auto edit) { return catalog::service_edit{std::move(edit)}; });
 }
 
 }  // namespace
@@ -132,11 +133,11 @@ result<definition_file> read_definition_file(std::string_view text, file_syntax 
   auto document = in_plain_form(*parsed, /*may_have_lists=*/true);
   result<void> outcome;
   field_reader in{document, "the file", outcome};
-  if (!document.is_object()) return outcome.map([] { return definition_file{}; });
+  if (!document.is_object()) return outcome.transform([] { return definition_file{}; });
   definition_file out;
   for (const auto& member : document.get_object()) {
     const std::string name{member.key()};
-    if (name.find(' ') != name.npos || agent_settings.find(' ' + name + ' ') == agent_settings.npos) continue;
+    if (name.contains(' ') || !agent_settings.contains(' ' + name + ' ')) continue;
     in.ignore({name});
     out.ignored_settings.push_back(name);
   }

@@ -28,7 +28,7 @@ class field_tester {
   [[nodiscard]] result<bool> holds_below(const boost::json::value& value, std::size_t depth) const {
     if (value.is_null()) return holds_for_absent();
     if (depth == test_.path.size()) {
-      return holds_for(value).map([this](bool holds) { return holds != test_.is_negated; });
+      return holds_for(value).transform([this](bool holds) { return holds != test_.is_negated; });
     }
     if (const auto* list = value.if_array()) return holds_in_list(*list, depth);
     if (!value.is_object()) return unknown(depth);
@@ -103,7 +103,7 @@ class field_tester {
 
   [[nodiscard]] result<bool> contains(const boost::json::value& field) const {
     const std::string_view text = test_.value.text;
-    if (field.is_string()) return std::string_view{field.get_string()}.find(text) != text.npos;
+    if (field.is_string()) return std::string_view{field.get_string()}.contains(text);
     if (field.is_object()) return field.get_object().contains(text);
     if (!field.is_array()) return unsuited("is not a string, list or map, so it cannot contain a value");
     for (const auto& element : field.get_array()) {
@@ -116,11 +116,11 @@ class field_tester {
   }
 
   [[nodiscard]] std::string selector() const { return escape_invalid_utf8(fmt::to_string(fmt::join(test_.path, "."))); }
-  [[nodiscard]] tl::unexpected<error> unknown(std::size_t depth) const {
+  [[nodiscard]] std::unexpected<error> unknown(std::size_t depth) const {
     return fail(errc::invalid_argument, "the filter's selector '{}' is not valid, because there is no field '{}'",
                 selector(), escape_invalid_utf8(test_.path[depth]));
   }
-  [[nodiscard]] tl::unexpected<error> unsuited(std::string_view reason) const {
+  [[nodiscard]] std::unexpected<error> unsuited(std::string_view reason) const {
     return fail(errc::invalid_argument, "the filter's field '{}' {}", selector(), reason);
   }
 

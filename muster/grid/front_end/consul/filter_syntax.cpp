@@ -302,7 +302,7 @@ class filter_parser {
 
   /// The current byte position for error messages, counted from 1.
   [[nodiscard]] std::size_t position() const { return size_ - rest_.size() + 1; }
-  [[nodiscard]] tl::unexpected<error> expected(std::string_view wanted, std::optional<std::size_t> at = {}) const {
+  [[nodiscard]] std::unexpected<error> expected(std::string_view wanted, std::optional<std::size_t> at = {}) const {
     return fail(errc::invalid_argument, "the filter needs {} at position {}", wanted, at.value_or(position()));
   }
 

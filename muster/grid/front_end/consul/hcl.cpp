@@ -73,7 +73,7 @@ class hcl_parser {
     if (take("{")) return read_items(depth + 1);
     const auto label = read_key();
     if (!label) return expected("'=' or '{'");
-    return read_item_value(depth + 1).map([&](json::value inner) {
+    return read_item_value(depth + 1).transform([&](json::value inner) {
       json::object out;
       out.emplace(*label, std::move(inner));
       return json::value(std::move(out));
@@ -85,8 +85,8 @@ class hcl_parser {
     if (take("{")) return read_items(depth + 1);
     if (take("[")) return read_list(depth + 1);
     const auto as_value = [](const std::string& text) { return json::value(json::string_view{text}); };
-    if (take("<<")) return read_here_document().map(as_value);
-    if (take("\"")) return read_string().map(as_value);
+    if (take("<<")) return read_here_document().transform(as_value);
+    if (take("\"")) return read_string().transform(as_value);
     const auto word = read_word();
     if (const auto number = word.starts_with("0x") ? number_in(word.substr(2), 16) : std::nullopt) {
       return json::value(std::int64_t{*number});
@@ -141,7 +141,7 @@ class hcl_parser {
   bool read_escape(std::string& out) {
     constexpr std::string_view letters = R"(abfnrtv\"/)";
     constexpr std::string_view meanings = "\a\b\f\n\r\t\v\\\"/";
-    if (rest_.size() > 1 && letters.find(rest_[1]) != letters.npos) {
+    if (rest_.size() > 1 && letters.contains(rest_[1])) {
       out += meanings[letters.find(rest_[1])];
       rest_.remove_prefix(2);
       return true;
@@ -222,11 +222,11 @@ class hcl_parser {
     }
   }
 
-  [[nodiscard]] tl::unexpected<error> expected(std::string_view wanted) const {
+  [[nodiscard]] std::unexpected<error> expected(std::string_view wanted) const {
     return fail(errc::invalid_argument, "line {} is not HCL: it needs {}",
                 1 + std::ranges::count(text_.substr(0, text_.size() - rest_.size()), '\n'), wanted);
   }
-  [[nodiscard]] tl::unexpected<error> too_deep() const {
+  [[nodiscard]] std::unexpected<error> too_deep() const {
     return expected(fmt::format("at most {} levels of nesting", hcl_nesting_max));
   }
 

@@ -225,9 +225,9 @@ result<query> read_query(const route_row& row, const arguments& given) {
 
 }  // namespace
 
-tl::expected<routed_request, api::response> route(const api::request& asked, std::string_view datacenter) {
+std::expected<routed_request, api::response> route(const api::request& asked, std::string_view datacenter) {
   const auto refuse = [](std::string message, unsigned status) {
-    return tl::unexpected{api::to_response({errc::invalid_argument, std::move(message)}, status)};
+    return std::unexpected{api::to_response({errc::invalid_argument, std::move(message)}, status)};
   };
   auto target = parse_below_prefix(asked.target);
   if (!target) return refuse(target.error().message, 400);
@@ -243,7 +243,7 @@ tl::expected<routed_request, api::response> route(const api::request& asked, std
   arguments given{*std::move(target), path.substr(std::min(path.size(), row->path.size())), std::string{datacenter}};
   if (const auto valid = check_parameters(*row, given); !valid) return refuse(valid.error().message, 400);
   if (const auto own = check_datacenter(given.value("dc"), datacenter); !own) {
-    return tl::unexpected{refusal_of_body(own.error())};
+    return std::unexpected{refusal_of_body(own.error())};
   }
   routed_request out{.token = std::string{given.value("token")}};
   if (row->path == force_leave_path) {

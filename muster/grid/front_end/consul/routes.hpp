@@ -25,7 +25,8 @@ struct routed_request {
 };
 
 /// Matches a request to its route, and checks its parameters. On failure, the error is the HTTP response to send.
-[[nodiscard]] tl::expected<routed_request, api::response> route(const api::request& asked, std::string_view datacenter);
+[[nodiscard]] std::expected<routed_request, api::response> route(const api::request& asked,
+                                                                 std::string_view datacenter);
 
 /// The value of the header `Allow` for a target that `route` has refused with 405.
 [[nodiscard]] std::string_view allowed_methods(std::string_view target);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <ranges>
 #include <set>
 #include <utility>
 #include "muster/base/ascii.hpp"
@@ -52,10 +53,7 @@ class record_set {
 
   [[nodiscard]] std::vector<record> answers() const {
     if (!has_addresses_ && !aliases_.empty()) return {aliases_.begin(), aliases_.end()};
-    std::vector<record> out;
-    out.reserve(records_.size());
-    for (const auto& [hash, one] : records_) out.push_back(one);
-    return out;
+    return records_ | std::views::values | std::ranges::to<std::vector>();
   }
 
  private:

@@ -96,7 +96,7 @@ service_choice choose_service(std::string_view prefix, const services::view& vie
 std::vector<std::string_view> service_names_in(std::string_view prefix, const services::view& view) {
   if (const auto split = protocol_position(prefix); split != prefix.npos) return {prefix.substr(1, split - 1)};
   std::vector<std::string_view> names{prefix};
-  while (!view.has(names.back()) && names.back().find('.') != prefix.npos) {
+  while (!view.has(names.back()) && names.back().contains('.')) {
     names.push_back(names.back().substr(names.back().find('.') + 1));
   }
   return names;

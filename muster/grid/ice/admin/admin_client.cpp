@@ -183,7 +183,7 @@ result<admin_client> admin_client::log_in(const Ice::CommunicatorPtr& communicat
   std::optional<registry_search> search;
   const auto try_login = [&](const std::shared_ptr<Ice::ObjectPrx>& registry, const std::string& name) {
     guard.note_locator(*search->locator());
-    auto client = guard.check(registry).map(
+    auto client = guard.check(registry).transform(
         [&](const auto& checked) { return admin_client{checked, *communicator->getProperties()}; });
     const bool is_final = !client || !has_stepped_down(*client, name, registry->ice_getInvocationTimeout());
     if (is_final || !found) found.emplace(std::move(client));

@@ -2,6 +2,7 @@
 
 #include <map>
 #include <optional>
+#include <ranges>
 #include <utility>
 
 #include <IceGrid/Admin.h>
@@ -87,10 +88,7 @@ struct observer_parameters {
 
   template <typename Key, typename Info>
   [[nodiscard]] static std::vector<Info> values_of(std::map<Key, Info> by_name) {
-    std::vector<Info> infos;
-    infos.reserve(by_name.size());
-    for (auto& entry : by_name) infos.push_back(std::move(entry.second));
-    return infos;
+    return by_name | std::views::values | std::views::as_rvalue | std::ranges::to<std::vector>();
   }
 };
 

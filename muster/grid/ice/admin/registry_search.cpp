@@ -81,7 +81,7 @@ bool registry_search::ask_another_locator() {
   try {
     if (const auto all = locator_->findObjectById({"Locator", known_->ice_getIdentity().category})) {
       auto endpoints = known_->ice_getEndpoints();
-      std::ranges::copy(all->ice_getEndpoints(), std::back_inserter(endpoints));
+      endpoints.append_range(all->ice_getEndpoints());
       known_ = known_->ice_endpoints(endpoints);
     }
   } catch (const Ice::Exception&) {

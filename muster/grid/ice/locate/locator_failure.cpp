@@ -36,7 +36,7 @@ error explain_unreachable(const std::exception_ptr& exception) {
   } catch (const Ice::CloseConnectionException&) {
     return {errc::unavailable, "the registry is shutting down; try again"};
   } catch (const Ice::ProtocolException& failure) {
-    if (failure.reason.find("alert") != std::string::npos || failure.reason.find("certificate") != std::string::npos) {
+    if (failure.reason.contains("alert") || failure.reason.contains("certificate")) {
       return {errc::permission_denied, "TLS refused a certificate; check IceSSL.CAs and IceSSL.CertFile"};
     }
     return {errc::invalid_argument,

@@ -78,7 +78,7 @@ bool query_servant::filter_objects(IceInternal::Incoming& incoming, byte_view pa
   using proxy_list = registry_filters::proxy_list;
   const auto request = kind == query_kind::object_by_type_on_least_loaded_node
                            ? unwrap(locator::read_type_and_sample(params))
-                           : unwrap(locator::read_string(params).map([](const auto& read) {
+                           : unwrap(locator::read_string(params).transform([](const auto& read) {
                                return locator::request<locator::type_and_sample>{read.version, {read.params}};
                              }));
   const std::string type{request.params.type};

@@ -71,7 +71,7 @@ result<Ice::ObjectAdapterPtr> registry_host::make_adapter(const std::string& nam
         if (tcp) port_watch_.add(property, static_cast<std::uint16_t>(tcp->port));
       }
     }
-    return publish_host(*adapter, options_.host_name).map([&] { return adapter; });
+    return publish_host(*adapter, options_.host_name).transform([&] { return adapter; });
   } catch (const Ice::Exception&) {
     return fail(errc::unavailable, "cannot listen at {}={}: {}", property,
                 communicator_->getProperties()->getProperty(property), to_text(std::current_exception()));

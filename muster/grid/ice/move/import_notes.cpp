@@ -32,7 +32,7 @@ result<import_notes> import_notes::load(const std::filesystem::path& database_di
   notes_reader in{byte_view{stored->content}.subspan(stored->is_bare ? 1 : 0)};
   import_notes out;
   in.get(out);
-  return in.finish(file.path.string()).map([&] { return out; });
+  return in.finish(file.path.string()).transform([&] { return out; });
 }
 
 result<void> import_notes::save(const std::filesystem::path& database_directory) const {

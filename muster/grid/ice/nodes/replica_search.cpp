@@ -20,7 +20,7 @@ constexpr std::size_t addresses_of_locator_max = 64;
 /// Whether a TLS failure means that the certificate is from another CA. This has to match OpenSSL's text, because
 /// IceSSL provides no error code. A signature failure occurs if two CAs have the same name.
 bool is_about_authority(std::string_view reason) {
-  const auto mentions = [&](std::string_view words) { return reason.find(words) != reason.npos; };
+  const auto mentions = [&](std::string_view words) { return reason.contains(words); };
   return mentions("signed certificate") || mentions("issuer certificate") || mentions("certificate signature failure");
 }
 

@@ -81,7 +81,7 @@ class address_dialler::attempt : public std::enable_shared_from_this<attempt> {
     // retry, because on the first try the peer may just have been killed.
     if (is_turned_away && has_retried_) {
       return finish(
-          tl::unexpected{failed_attempt{peer_.address, cause, failed_attempt::finding::closed_after_handshake}});
+          std::unexpected{failed_attempt{peer_.address, cause, failed_attempt::finding::closed_after_handshake}});
     }
     // Ice merges concurrent attempts to connect. The shared attempt may have begun before the peer listened, so retry.
     has_joined_earlier_attempt_ || is_turned_away ? retry_once(cause) : give_up(cause);
@@ -128,7 +128,7 @@ class address_dialler::attempt : public std::enable_shared_from_this<attempt> {
 
   void give_up(const std::exception_ptr& cause) {
     discard_connection();
-    finish(tl::unexpected{failed_attempt{peer_.address, cause}});
+    finish(std::unexpected{failed_attempt{peer_.address, cause}});
   }
 
   void discard_connection() const {

@@ -146,7 +146,7 @@ void address_race::give_up() {
   std::ranges::stable_sort(out.attempts, {}, [](const failed_attempt& one) {
     return std::tuple{one.address.is_own(), !one.is_rejection(), is_one_of<Ice::TimeoutException>(one.cause)};
   });
-  finish(tl::unexpected{std::move(out)});
+  finish(std::unexpected{std::move(out)});
 }
 
 void address_race::finish(const peer_outcome& outcome) {

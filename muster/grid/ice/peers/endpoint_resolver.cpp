@@ -8,7 +8,7 @@
 namespace muster::ice {
 namespace {
 
-bool is_ipv6_host(const std::string& host) { return host.find(':') != std::string::npos; }
+bool is_ipv6_host(const std::string& host) { return host.contains(':'); }
 
 }  // namespace
 

@@ -23,7 +23,7 @@ struct peer_address {
 
   [[nodiscard]] bool is_unresolved() const noexcept { return host.empty() && !name.empty(); }
   [[nodiscard]] bool is_secure() const { return endpoint && endpoint->getInfo()->secure(); }
-  [[nodiscard]] bool is_ipv6() const noexcept { return host.find(':') != std::string::npos; }
+  [[nodiscard]] bool is_ipv6() const noexcept { return host.contains(':'); }
   /// Whether the address belongs to this machine.
   [[nodiscard]] bool is_own() const;
   /// The address as text for messages, for example "tcp -h registry.example.org -p 4061 -t 60000 (10.0.0.1)".

@@ -32,7 +32,7 @@ bool failed_attempt::is_rejection() const {
   // IceSSL reports both a peer's TLS alert and a port without TLS as a `ProtocolException`. Only OpenSSL's text
   // distinguishes the two cases.
   return found == finding::closed_after_handshake || is_one_of<Ice::SecurityException>(cause) ||
-         (is_one_of<Ice::ProtocolException>(cause) && to_text(cause).find("alert") != std::string::npos);
+         (is_one_of<Ice::ProtocolException>(cause) && to_text(cause).contains("alert"));
 }
 
 std::string failed_attempt::reason() const {

@@ -2,13 +2,13 @@
 
 #include <cstdint>
 #include <exception>
+#include <expected>
 #include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include <Ice/Connection.h>
-#include <tl/expected.hpp>
 
 #include "muster/base/instant.hpp"
 #include "muster/grid/ice/peers/peer_address.hpp"
@@ -86,8 +86,8 @@ struct peer_request {
   slow_lookup_handler on_slow_lookup{};
 };
 
-using attempt_outcome = tl::expected<peer_contact, failed_attempt>;
-using peer_outcome = tl::expected<peer_contact, unreached_peer>;
+using attempt_outcome = std::expected<peer_contact, failed_attempt>;
+using peer_outcome = std::expected<peer_contact, unreached_peer>;
 
 /// Whether the exception has one of these types, or is derived from one.
 template <typename... Exceptions>

@@ -55,7 +55,7 @@ result<std::map<std::string, facade_setter>> find_registry_plugins(const config:
 
 result<void> offer_facade(const config::property_map& properties,
                           const std::shared_ptr<IceGrid::RegistryPluginFacade>& facade) {
-  return find_registry_plugins(properties).map([&](const auto& setters) {
+  return find_registry_plugins(properties).transform([&](const auto& setters) {
     for (const auto& [name, set_facade] : setters) set_facade(facade);
   });
 }

@@ -51,7 +51,8 @@ std::optional<registry::registrant> to_registrant(const Ice::Context& context) {
 registry::registration_outcome to_outcome(const std::exception_ptr& exception) {
   using registry::registration_failure;
   const auto refuse = [](registration_failure failure, std::string reason) {
-    return registry::registration_outcome{tl::unexpected<registry::registration_refusal>{{failure, std::move(reason)}}};
+    return registry::registration_outcome{
+        std::unexpected<registry::registration_refusal>{{failure, std::move(reason)}}};
   };
   try {
     std::rethrow_exception(exception);

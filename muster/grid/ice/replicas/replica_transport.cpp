@@ -164,7 +164,7 @@ template <typename Send>
 void replica_transport::forward(replication::peer_id master, registry::registration_done done, const Send& send) {
   const auto link = find(master);
   if (!link) {
-    done(tl::unexpected<registry::registration_refusal>{
+    done(std::unexpected<registry::registration_refusal>{
         {registry::registration_failure::unavailable,
          "the registration cannot be forwarded, because the connection to the master was lost; see `muster status`"}});
     return;

@@ -33,7 +33,7 @@ bool search_ledger::add_replica(const std::string& key, const trail& way) {
   trail& known = found->second.way;
   const bool is_newly_configured = way.is_configured && !std::exchange(known.is_configured, true);
   known.is_listed |= way.is_listed;
-  known.forgotten.insert(known.forgotten.end(), way.forgotten.begin(), way.forgotten.end());
+  known.forgotten.append_range(way.forgotten);
   for (const auto& replica : way.recorded) {
     if (std::ranges::count(known.recorded, replica) == 0) known.recorded.push_back(replica);
   }
@@ -167,7 +167,7 @@ std::vector<search_ledger::failure> search_ledger::failures() const {
     if (locator.failed && outcome_of(locator, servers).outcome != reach::answered) out.push_back(*locator.failed);
   }
   for (const auto& [key, replica] : replicas_) {
-    if (replica.state != progress::answered) out.insert(out.end(), replica.failures.begin(), replica.failures.end());
+    if (replica.state != progress::answered) out.append_range(replica.failures);
   }
   return out;
 }

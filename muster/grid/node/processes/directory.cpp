@@ -26,7 +26,7 @@ bool write_fully(int fd, std::string_view content) {
 }  // namespace
 
 result<void> check_file_name(const std::string& name) {
-  const bool is_one_component = name.find('/') == std::string::npos && name.find('\0') == std::string::npos;
+  const bool is_one_component = !name.contains('/') && !name.contains('\0');
   if (is_one_component && !name.empty() && name != "." && name != ".." && name.size() <= NAME_MAX) return {};
   return fail(errc::invalid_argument,
               "'{}' cannot be the name of a file; it must have 1 to {} bytes, must not contain '/', and must not be "
@@ -52,7 +52,7 @@ result<directory> directory::open_or_make(const std::filesystem::path& location,
 
 std::string directory::path_of(std::string_view name) const { return fmt::format("{}/{}", path_, name); }
 
-tl::unexpected<error> directory::failure(std::string_view verb, std::string_view name) const {
+std::unexpected<error> directory::failure(std::string_view verb, std::string_view name) const {
   const int errno_value = errno;
   return storage_failure(errno_value, fmt::format("cannot {} '{}'", verb, path_of(name)));
 }

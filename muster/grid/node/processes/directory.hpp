@@ -51,7 +51,7 @@ class directory {
                                    const std::optional<account>& owner) const;
 
   /// Builds the error for the current `errno`: "cannot <verb> '<path>': <reason>".
-  [[nodiscard]] tl::unexpected<error> failure(std::string_view verb, std::string_view name) const;
+  [[nodiscard]] std::unexpected<error> failure(std::string_view verb, std::string_view name) const;
 
  private:
   directory(file_descriptor opened, std::string location) : fd_{std::move(opened)}, path_{std::move(location)} {}

@@ -123,7 +123,7 @@ std::vector<std::string> environment::entries() const {
 }
 
 std::vector<std::string> environment::paths_for(const std::string& program) const {
-  if (program.find('/') != std::string::npos) return {program};
+  if (program.contains('/')) return {program};
   const auto found = variables_.find("PATH");
   const std::string_view list = found == variables_.end() ? "/bin:/usr/bin" : std::string_view{found->second};
   std::vector<std::string> out;

@@ -51,7 +51,7 @@ result<grid_node::environment_text> read_environment_file(const descriptor::serv
   if (user && !is_in_trusted_directory(shared_folder, path) && !guard.emplace(*user).is_active()) {
     return fail(errc::permission_denied, "cannot switch to the user '{}' to read '{}'", user->name, path.string());
   }
-  return read_variables(path).map_error([&](error cause) {
+  return read_variables(path).transform_error([&](error cause) {
     cause.message +=
         guard ? fmt::format(" (its environment file, as the user '{}')", user->name) : " (its environment file)";
     return cause;

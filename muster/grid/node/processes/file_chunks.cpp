@@ -50,7 +50,7 @@ bool fit_text(std::string& text, std::size_t bytes_max) {
   return used > bytes_max;
 }
 
-tl::unexpected<error> position_lost() {
+std::unexpected<error> position_lost() {
   return fail(errc::not_found, "the file was truncated or replaced since the last read");
 }
 bool has_lost_position(const result<file_chunk>& chunk) { return !chunk && chunk.error().code == errc::not_found; }
@@ -114,7 +114,7 @@ class text_file {
   }
 
  private:
-  [[nodiscard]] tl::unexpected<error> errno_failure() const {
+  [[nodiscard]] std::unexpected<error> errno_failure() const {
     const auto reason = system_message(errno);
     return fail(errc::unavailable, "cannot read '{}': {}", path_, reason);
   }

@@ -88,7 +88,7 @@ std::optional<listed_socket> calling_socket_of(const local_connection& connectio
         std::pair{"/proc/net/tcp6", table_text_of(address, connection.port)}}) {
     std::ifstream table{path};
     for (std::string line; !wanted.empty() && std::getline(table, line);) {
-      if (line.find(wanted) == line.npos) continue;
+      if (!line.contains(wanted)) continue;
       auto socket = parse_socket(line);
       if (socket.local_address == wanted && socket.remote_address.ends_with(called_port) && socket.state == "01") {
         return socket;

@@ -105,7 +105,7 @@ bool output_limiter::limit(const directory& logs, const std::string& name) const
   const bool is_copied = copy && ::fchmod(copy.get(), status.st_mode & ACCESSPERMS) == 0 &&
                          (::geteuid() != 0 || ::fchown(copy.get(), status.st_uid, status.st_gid) == 0) &&
                          copy_until_end(file.get(), start, copy.get(), kept_bytes_max);
-  if (!is_copied) on_loss_(logs.failure("write", copy_name).value());
+  if (!is_copied) on_loss_(logs.failure("write", copy_name).error());
   return ::ftruncate(file.get(), 0) == 0;
 }
 

@@ -26,7 +26,7 @@ bool looks_like_ice_server(const listed_process& member) {
 bool is_unmarked_orphan(const listed_process& listed, const std::string& configuration) {
   if (listed.mark != 0 || configuration.empty() || listed.parent != ::getpid()) return false;
   return std::ranges::any_of(command_line_of(listed.pid), [&](const std::string& argument) {
-    return argument.find("--Ice.Config=" + configuration) != std::string::npos;
+    return argument.contains("--Ice.Config=" + configuration);
   });
 }
 

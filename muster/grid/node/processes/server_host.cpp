@@ -51,8 +51,8 @@ std::string check_queue_of(const descriptor::server_plan& plan) {
                      descriptor::properties_of(plan)(descriptor::environment_file_property));
 }
 
-tl::unexpected<error> property_error(std::string_view property, const std::filesystem::path& value,
-                                     const error& cause) {
+std::unexpected<error> property_error(std::string_view property, const std::filesystem::path& value,
+                                      const error& cause) {
   return fail(cause.code, "{}={}: {}", property, value.string(), cause.message);
 }
 
@@ -215,7 +215,7 @@ class server_host::parts {
     auto outcome = has_server ? check_file_name(action.server) : result<void>{};
     grid_node::action_done done{.server = action.server, .ticket = action.ticket};
     const overloaded carry_out{[&](const grid_node::spawn_process& content) {
-                                 return start_process(action.server, content).map([&](std::string warning) {
+                                 return start_process(action.server, content).transform([&](std::string warning) {
                                    done.warning = std::move(warning);
                                  });
                                },
@@ -334,7 +334,7 @@ class server_host::parts {
     } else {
       ::killpg(child->pid, SIGKILL);
     }
-    return outcome.map([&] { return child->warning; });
+    return outcome.transform([&] { return child->warning; });
   }
 
   std::string failure_hint(const descriptor::server_plan& plan, const spawned_process& child) const {

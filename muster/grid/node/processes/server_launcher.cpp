@@ -112,7 +112,7 @@ result<spawned_process> server_launcher::launch(const descriptor::server_plan& p
     std::ranges::remove_copy(plan.options, std::back_inserter(arguments), "");
     arguments.push_back("--Ice.Config=" + grid_node::escaped_value(configuration));
   } else {
-    arguments.insert(arguments.end(), plan.options.begin(), plan.options.end());
+    arguments.append_range(plan.options);
     // If stdout and stderr go to the same file, they share one pipe. Two pipes would lose the order of the lines.
     const auto value_of = descriptor::properties_of(plan);
     const bool shares_file = *output && value_of("Ice.StdOut") == value_of("Ice.StdErr");

@@ -74,7 +74,7 @@ result<grid_node::start_facts> start_records::choose_ports(const std::string& se
   for (const auto& name : wanted.more_ports) {
     if (outcome) outcome = renew(server, own.more_ports[name]);
   }
-  return outcome.map([&] { return own; });
+  return outcome.transform([&] { return own; });
 }
 
 result<void> start_records::renew(const std::string& server, std::uint16_t& own) {

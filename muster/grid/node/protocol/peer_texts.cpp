@@ -44,11 +44,11 @@ std::string empty_replica_text(std::string_view replica) {
   return fmt::format("replica '{}' has {}, and waits for the other replicas", replica, empty_replica_words);
 }
 
-bool says_replica_is_empty(std::string_view text) { return text.find(empty_replica_words) != text.npos; }
+bool says_replica_is_empty(std::string_view text) { return text.contains(empty_replica_words); }
 
 bool says_route_is_unknown(std::string_view text) {
   return text.starts_with("this replica has no such route") ||
-         (text.starts_with("/api/v1/") && text.find(" has no parameter ") != text.npos);
+         (text.starts_with("/api/v1/") && text.contains(" has no parameter "));
 }
 
 bool says_grid_exists(std::string_view text) { return text.starts_with("the grid is already bootstrapped"); }

@@ -16,7 +16,7 @@ service::change_done with_object_errors(Ice::Identity id, administration::done a
     admin_error refusal{.cause = outcome.error(), .object = id};
     if (refusal.cause.code == errc::already_exists) refusal.failure = admin_failure::object_exists;
     if (refusal.cause.code == errc::not_found) refusal.failure = admin_failure::object_unknown;
-    answer(tl::unexpected{std::move(refusal)});
+    answer(std::unexpected{std::move(refusal)});
   };
 }
 

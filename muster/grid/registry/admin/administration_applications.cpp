@@ -143,7 +143,7 @@ void administration::change_application(const requester& caller, const std::stri
       if (!checked) return fail(checked.error());
     }
     if (policy.restarts != restarts::refused) return change;
-    return check_no_restart(state, name, change).map([&] { return change; });
+    return check_no_restart(state, name, change).transform([&] { return change; });
   };
   const bool is_plain = policy.restarts == restarts::allowed && !policy.is_reviewed;
   const auto kind = is_plain ? change_queue::kind::independent : change_queue::kind::exclusive;
@@ -187,7 +187,7 @@ admin_result<void> administration::patch_application(const std::string& name) co
 
 admin_result<void> administration::patch_server(const std::string& id) const {
   const auto server = server_info(id);
-  if (!server) return tl::unexpected{server.error()};
+  if (!server) return std::unexpected{server.error()};
   const auto application = application_info(server->application);
   // If the application has been removed since the call of `server_info`, report the server as unknown.
   if (!application) return refuse(application.error().cause, admin_failure::server_unknown, id);

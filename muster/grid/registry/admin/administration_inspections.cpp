@@ -13,7 +13,7 @@ namespace {
 template <typename Reply>
 admin_answer<node_protocol::inspection_result> with_type_check(admin_answer<Reply> answer) {
   return [answer = std::move(answer)](const admin_result<node_protocol::inspection_result>& outcome) {
-    if (!outcome) return answer(tl::unexpected{outcome.error()});
+    if (!outcome) return answer(std::unexpected{outcome.error()});
     if (const auto* reply = std::get_if<Reply>(&*outcome)) return answer(*reply);
     answer(refuse(
         {errc::corrupt,
@@ -44,7 +44,8 @@ void administration::call_facet(const requester& caller, const process_name& pro
               inner_answer = std::move(answer)](const admin_result<node_protocol::facet_reply>& outcome) {
       // Do not audit a call that the process has rejected with an Ice user exception (`is_ok` is false).
       if (!outcome || outcome->is_ok) {
-        strand.post([write_audit, audit_outcome = outcome.map([](const auto&) {})] { write_audit(audit_outcome); });
+        strand.post(
+            [write_audit, audit_outcome = outcome.transform([](const auto&) {})] { write_audit(audit_outcome); });
       }
       inner_answer(outcome);
     };
@@ -60,7 +61,7 @@ void administration::read_file(const process_name& process, node_protocol::file_
 void administration::inspect(const process_name& process, node_protocol::inspection request,
                              admin_answer<node_protocol::inspection_result> answer) const {
   const auto host = host_of(process.node.empty() ? process : process_name{process_kind::node, process.node});
-  if (!host) return answer(tl::unexpected{host.error()});
+  if (!host) return answer(std::unexpected{host.error()});
   if (process.kind == process_kind::replica) {
     auto on_reply = [name = *host,
                      answer = std::move(answer)](const result<node_protocol::inspection_result>& outcome) {

@@ -25,7 +25,7 @@ admin_result<std::string> administration::host_of(const process_name& process) c
   const auto state = ports_.service.current();
   const auto& name = process.name;
   if (process.kind == process_kind::server) return node_of(*state, name);
-  if (process.kind == process_kind::node) return check_known_node(*state, name).map([&] { return name; });
+  if (process.kind == process_kind::node) return check_known_node(*state, name).transform([&] { return name; });
   if (auto meant = state->replica_meant_by(name);
       meant == settings_.replica_name || state->replicas->find(meant) != nullptr)
     return meant;
@@ -38,7 +38,7 @@ admin_result<std::string> administration::host_of(const process_name& process) c
 admin_result<IceGrid::ServerInfo> administration::server_info(const std::string& id) const {
   const auto state = ports_.service.current();
   const auto server = find_server(*state, id);
-  if (!server) return tl::unexpected{server.error()};
+  if (!server) return std::unexpected{server.error()};
   const auto& entry = (*server)->entry;
   const auto& application = *state->view.state.find_application((*server)->application->text())->info;
   const auto* node = state->nodes.nodes.find(entry.node);
@@ -58,12 +58,12 @@ void administration::server_status(const std::string& id, admin_answer<node_prot
   auto& replica = ports_.service;
   const auto state = replica.current();
   const auto node = node_of(*state, id);
-  if (!node) return answer(tl::unexpected{node.error()});
+  if (!node) return answer(std::unexpected{node.error()});
   if (const auto* server = state->nodes.servers.find(id)) return answer(server->status);
   // The node's report about this server may be on its way. Ping the node and look again: such a report arrives before
   // the answer to the ping.
   ping_node(*node, [&replica, id, name = *node, answer = std::move(answer)](const admin_result<void>& outcome) {
-    if (!outcome) return answer(tl::unexpected{outcome.error()});
+    if (!outcome) return answer(std::unexpected{outcome.error()});
     const auto new_state = replica.current();
     const auto* server = new_state->nodes.servers.find(id);
     server != nullptr ? answer(server->status) : answer(not_installed(id, name));
@@ -162,7 +162,7 @@ void administration::describe_node(const std::string& name, admin_answer<node_de
 void administration::query_node_load(const std::string& name, admin_answer<node_description> answer) const {
   // A ping refreshes the load, because the node reports its load before it answers the ping.
   ping_node(name, [&replica = ports_.service, name, answer = std::move(answer)](const admin_result<void>& outcome) {
-    answer(outcome ? describe_active(*replica.current(), name) : tl::unexpected{outcome.error()});
+    answer(outcome ? describe_active(*replica.current(), name) : std::unexpected{outcome.error()});
   });
 }
 
@@ -180,7 +180,7 @@ void administration::drain_node(const requester& caller, const std::string& name
   const auto state = ports_.service.current();
   const auto description =
       host_of({process_kind::node, name}).and_then([&](const auto&) { return describe_active(*state, name); });
-  if (!description) return answer(tl::unexpected{description.error()});
+  if (!description) return answer(std::unexpected{description.error()});
   if (!state->nodes.nodes.find(name)->condition) {
     return answer(refuse({errc::incompatible, fmt::format("node '{}' is too old to be drained; upgrade it", name)}));
   }

@@ -33,7 +33,7 @@ admin_result<void> verdict_of(const std::string& application, const deployment::
   if (outcome.has_kept_data) {
     reason += "\nThe data of the servers and services that the change removes stays on their nodes.";
   }
-  return tl::unexpected{admin_error{.cause = {errc::conflict, std::move(reason)}, .is_stored = true}};
+  return std::unexpected{admin_error{.cause = {errc::conflict, std::move(reason)}, .is_stored = true}};
 }
 
 /// Returns the servers to wait for after a change: normally the changed servers that should run. If no server has
@@ -59,11 +59,11 @@ std::vector<std::string> servers_to_await(const published_state& before, const p
 
 }  // namespace
 
-tl::unexpected<admin_error> refuse_access(const session::access_denied& denied) {
+std::unexpected<admin_error> refuse_access(const session::access_denied& denied) {
   return refuse(denied.as_error(), admin_failure::locked, denied.holder);
 }
 
-tl::unexpected<admin_error> refuse_application(const std::string& application, const error& cause) {
+std::unexpected<admin_error> refuse_application(const std::string& application, const error& cause) {
   return cause.code == errc::not_found ? refuse(cause, admin_failure::application_unknown, application) : refuse(cause);
 }
 

@@ -64,8 +64,8 @@ class application_changes : public std::enable_shared_from_this<application_chan
   change_queue queue_;  ///< used only on the strand
 };
 
-[[nodiscard]] tl::unexpected<admin_error> refuse_access(const session::access_denied& denied);
+[[nodiscard]] std::unexpected<admin_error> refuse_access(const session::access_denied& denied);
 /// Reports `not_found` as an unknown application.
-[[nodiscard]] tl::unexpected<admin_error> refuse_application(const std::string& application, const error& cause);
+[[nodiscard]] std::unexpected<admin_error> refuse_application(const std::string& application, const error& cause);
 
 }  // namespace muster::registry

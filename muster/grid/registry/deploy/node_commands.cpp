@@ -13,13 +13,13 @@ admin_result<const catalog::deployed_server*> find_server(const published_state&
 
 admin_result<std::string> node_of(const published_state& state, const std::string& id) {
   const auto server = find_server(state, id);
-  if (!server) return tl::unexpected{server.error()};
+  if (!server) return std::unexpected{server.error()};
   const auto& entry = (*server)->entry;
   if (!entry.problem.empty()) return refuse({errc::invalid_argument, entry.problem});
   return entry.node;
 }
 
-tl::unexpected<admin_error> not_installed(const std::string& id, const std::string& node) {
+std::unexpected<admin_error> not_installed(const std::string& id, const std::string& node) {
   return refuse({errc::unavailable,
                  fmt::format("node `{}' does not have server `{}': a change of its application is "
                              "in progress, or the installation has failed; see `muster status` and the node's log",
@@ -54,7 +54,7 @@ void command_node(service& replica, const std::string& name, node_protocol::comm
 void command_server(service& replica, const std::string& id, node_protocol::command command,
                     admin_failure failure_if_refused, admin_answer<void> answer) {
   const auto node = node_of(*replica.current(), id);
-  if (!node) return answer(tl::unexpected{node.error()});
+  if (!node) return answer(std::unexpected{node.error()});
   auto on_reply = [id, name = *node, failure_if_refused,
                    answer = std::move(answer)](const deployment::request_outcome& outcome) {
     if (outcome) return answer({});

@@ -15,7 +15,7 @@ namespace muster::registry {
 [[nodiscard]] admin_result<std::string> node_of(const published_state& state, const std::string& id);
 /// Fails unless the node is active, or is expected to report within seconds, or is named by an application.
 [[nodiscard]] admin_result<void> check_known_node(const published_state& state, const std::string& name);
-[[nodiscard]] tl::unexpected<admin_error> not_installed(const std::string& id, const std::string& node);
+[[nodiscard]] std::unexpected<admin_error> not_installed(const std::string& id, const std::string& node);
 
 /// Wraps `answer`, so that the command is recorded in the `audit_trail` unless it is refused.
 [[nodiscard]] admin_answer<void> with_audit(service& replica, audit_record record, admin_answer<void> answer);

@@ -61,8 +61,8 @@ result<rollout::record> plan_update(rollout_coordinator& owner, const service& r
   record.revision = before.info->revision;
   const auto difference = descriptor::difference_of(*before.owned, new_contents);
   auto ids = difference.added;
-  ids.insert(ids.end(), difference.restarted.begin(), difference.restarted.end());
-  ids.insert(ids.end(), difference.changed.begin(), difference.changed.end());
+  ids.append_range(difference.restarted);
+  ids.append_range(difference.changed);
   const rollout_view grid{owner, target.get()};
   auto planned = rollout::plan(std::move(record), ids, grid);
   const auto found = planned ? rollout::predict_obstacle(*planned, grid.changes(), grid) : std::nullopt;

@@ -100,7 +100,7 @@ void rollout_driver::store(const rollout::effect& wanted, const done& then) {
     if (wanted.what == rollout::action::review_progress) policy = {.restarts = restarts::avoided, .is_reviewed = true};
   }
   const auto unless_replaced = [this, change](const published_state& state) {
-    return check_still_in_charge(state).map([&] { return change; });
+    return check_still_in_charge(state).transform([&] { return change; });
   };
   const bool has_style = policy.is_reviewed || policy.keeps_data;
   changes_.enqueue({caller_, update_.target->name, policy,

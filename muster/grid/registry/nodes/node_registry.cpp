@@ -67,7 +67,7 @@ void node_registry::post_request(request_done done, Start start) {
   });
   if (posted) return;
   (*shared_done)(
-      tl::unexpected{deployment::request_failure{deployment::failure_origin::replica, std::move(posted).error()}});
+      std::unexpected{deployment::request_failure{deployment::failure_origin::replica, std::move(posted).error()}});
 }
 
 void node_registry::send(std::string node, node_protocol::command command, request_done done) {
@@ -83,7 +83,7 @@ void node_registry::send_promptly(std::string node, node_protocol::command comma
     auto is_recent = check_command_age(strand_.now() - asked_at);
     if (is_recent) return tracker_->handle_request(ticket, node, std::move(command), strand_.now());
     deployment::request_failure failure{deployment::failure_origin::replica, std::move(is_recent).error()};
-    run_callback(requests_, ticket, deployment::request_outcome{tl::unexpected{std::move(failure)}});
+    run_callback(requests_, ticket, deployment::request_outcome{std::unexpected{std::move(failure)}});
   });
 }
 

@@ -53,7 +53,7 @@ registration_outcome may_speak_for(const registrant& caller, const descriptor::s
       (caller.name == server.id || is_on_node || may_be_container(host, server, adapter, state))) {
     return {};
   }
-  return tl::unexpected<registration_refusal>{
+  return std::unexpected<registration_refusal>{
       {registration_failure::unavailable,
        fmt::format("server '{0}' runs on node '{1}', so {2} at {3} may not change its registration; that needs a "
                    "certificate named '{0}' or '{1}'",

@@ -28,7 +28,7 @@ node_registry::request_done to_request_done(registration_done done, registration
     } else if (cause.code == errc::already_exists && unknown_id_failure == registration_failure::adapter_unknown) {
       failure = registration_failure::adapter_active;
     }
-    done(tl::unexpected<registration_refusal>{{failure, cause.message}});
+    done(std::unexpected<registration_refusal>{{failure, cause.message}});
   };
 }
 
@@ -79,14 +79,14 @@ void registrar::register_or_forward(Registration registration, registration_done
       return;
     }
     const auto last_master = current_()->last_master_name;
-    (*shared_done)(tl::unexpected<registration_refusal>{
+    (*shared_done)(std::unexpected<registration_refusal>{
         {registration_failure::unavailable,
          fmt::format("only the master accepts registrations, and slave '{}' cannot reach a master{}",
                      options_.replica_name,
                      last_master.empty() ? "" : fmt::format("; the last master was '{}'", last_master))}});
   });
   if (!posted) {
-    (*shared_done)(tl::unexpected<registration_refusal>{{registration_failure::unavailable, posted.error().message}});
+    (*shared_done)(std::unexpected<registration_refusal>{{registration_failure::unavailable, posted.error().message}});
   }
 }
 
@@ -191,7 +191,7 @@ void registrar::register_on_master(adapter_registration registration, registrati
     if (outcome) {
       done({});
     } else {
-      done(tl::unexpected<registration_refusal>{to_refusal(outcome.error(), *request)});
+      done(std::unexpected<registration_refusal>{to_refusal(outcome.error(), *request)});
     }
   });
 }
@@ -204,7 +204,7 @@ void registrar::register_on_master(const process_registration& registration, con
 
 void registrar::refuse_after_barrier(registration_refusal refusal, registration_done done) {
   driver_.barrier([refusal = std::move(refusal), done = std::move(done)](const result<replication::serial>& confirmed) {
-    done(tl::unexpected{
+    done(std::unexpected{
         confirmed ? refusal : registration_refusal{registration_failure::unavailable, confirmed.error().message}});
   });
 }
@@ -220,10 +220,10 @@ template <typename Registration>
 void registrar::take_forwarded(replication::peer_id from, Registration registration, registration_done done) {
   strand_.post([this, from, registration = std::move(registration), done = std::move(done)]() mutable {
     if (!driver_.replica().is_active_slave(from)) {
-      return done(
-          tl::unexpected<registration_refusal>{{registration_failure::unavailable,
-                                                "the registration was rejected, because the replica that forwarded it "
-                                                "is not an active slave, or the master has changed; try again later"}});
+      return done(std::unexpected<registration_refusal>{
+          {registration_failure::unavailable,
+           "the registration was rejected, because the replica that forwarded it "
+           "is not an active slave, or the master has changed; try again later"}});
     }
     if (auto allowed = check_caller(registration); !allowed) return done(std::move(allowed));
     if (!pass_to_node(registration, done)) register_on_master(std::move(registration), std::move(done));

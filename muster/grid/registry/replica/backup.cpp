@@ -18,7 +18,7 @@ bytes row_stream::next(std::size_t bytes_max) {
     more.blob(row.value.value());
   }
   const bytes added = std::move(more).take();
-  unsent_.insert(unsent_.end(), added.begin(), added.end());
+  unsent_.append_range(added);
   const auto end = unsent_.begin() + static_cast<std::ptrdiff_t>(std::min(bytes_max, unsent_.size()));
   bytes out{unsent_.begin(), end};
   unsent_.erase(unsent_.begin(), end);

@@ -21,7 +21,7 @@ class a_row_stream : public ::testing::Test {
       rows.push_back({table, key, bytes{value.begin(), value.end()}});
       return result<void>{};
     });
-    return outcome.map([&] { return rows; });
+    return outcome.transform([&] { return rows; });
   }
 
   catalog::state state_;

@@ -44,8 +44,8 @@ std::optional<std::string_view> update_lock::holder() const noexcept {
   return user_;
 }
 
-tl::unexpected<access_denied> update_lock::denied() const {
-  return tl::unexpected<access_denied>{access_denied{session_ != no_session, user_}};
+std::unexpected<access_denied> update_lock::denied() const {
+  return std::unexpected<access_denied>{access_denied{session_ != no_session, user_}};
 }
 
 }  // namespace muster::session

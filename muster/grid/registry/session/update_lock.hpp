@@ -1,10 +1,9 @@
 #pragma once
 
+#include <expected>
 #include <optional>
 #include <string>
 #include <string_view>
-
-#include <tl/expected.hpp>
 
 #include "muster/base/error.hpp"
 #include "muster/grid/registry/session/session_table.hpp"
@@ -31,7 +30,7 @@ struct access_denied {
 /// reason. The lock is not replicated, because only the master accepts changes.
 class update_lock {
  public:
-  using outcome = tl::expected<void, access_denied>;
+  using outcome = std::expected<void, access_denied>;
 
   /// Takes the lock for a session. Taking it again has no effect. Denied while another session holds it.
   [[nodiscard]] outcome acquire(session_id session, std::string_view user);
@@ -49,7 +48,7 @@ class update_lock {
   [[nodiscard]] std::optional<std::string_view> holder() const noexcept;
 
  private:
-  [[nodiscard]] tl::unexpected<access_denied> denied() const;
+  [[nodiscard]] std::unexpected<access_denied> denied() const;
 
   session_id session_{};  // zero if the lock is free; session ids start at 1
   std::string user_;

@@ -43,15 +43,15 @@ struct admin_error {
 };
 
 template <typename T>
-using admin_result = tl::expected<T, admin_error>;
+using admin_result = std::expected<T, admin_error>;
 
 template <typename T>
 using admin_answer = std::function<void(const admin_result<T>&)>;
 
 /// Wraps an error so that it can be returned as a failed `admin_result`.
-[[nodiscard]] inline tl::unexpected<admin_error> refuse(error cause, admin_failure failure = admin_failure::refused,
-                                                        std::string name = {}) {
-  return tl::unexpected<admin_error>{{std::move(cause), failure, std::move(name)}};
+[[nodiscard]] inline std::unexpected<admin_error> refuse(error cause, admin_failure failure = admin_failure::refused,
+                                                         std::string name = {}) {
+  return std::unexpected<admin_error>{{std::move(cause), failure, std::move(name)}};
 }
 
 /// Wraps the callback of a request to start or stop a server. The wrapper reports success if the server is already in

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <tuple>
 #include <utility>
 
@@ -25,10 +26,7 @@ std::vector<grid_problem> grid_problems_of(const published_state& state) {
     if (replica.published.name == own_name || state.master_name.empty()) continue;
     for (const auto& one : replica.problems) add(one, replica.published.name);
   }
-  std::vector<grid_problem> out;
-  out.reserve(merged.size());
-  for (auto& [key, one] : merged) out.push_back(std::move(one));
-  return out;
+  return merged | std::views::values | std::views::as_rvalue | std::ranges::to<std::vector>();
 }
 
 }  // namespace muster::registry

@@ -8,9 +8,9 @@ namespace muster::registry {
 namespace {
 
 template <typename... Args>
-tl::unexpected<registration_refusal> refuse(registration_failure failure, fmt::format_string<Args...> format,
-                                            Args&&... args) {
-  return tl::unexpected<registration_refusal>{{failure, fmt::format(format, std::forward<Args>(args)...)}};
+std::unexpected<registration_refusal> refuse(registration_failure failure, fmt::format_string<Args...> format,
+                                             Args&&... args) {
+  return std::unexpected<registration_refusal>{{failure, fmt::format(format, std::forward<Args>(args)...)}};
 }
 
 }  // namespace

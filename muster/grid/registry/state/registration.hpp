@@ -1,10 +1,9 @@
 #pragma once
 
+#include <expected>
 #include <functional>
 #include <optional>
 #include <string>
-
-#include <tl/expected.hpp>
 
 #include "muster/base/error.hpp"
 #include "muster/grid/catalog/encoded_proxy.hpp"
@@ -52,7 +51,7 @@ struct registration_refusal {
   std::string reason;
 };
 
-using registration_outcome = tl::expected<void, registration_refusal>;
+using registration_outcome = std::expected<void, registration_refusal>;
 using registration_done = std::function<void(registration_outcome)>;
 
 /// Whether the catalog allows this registration. The rules are those of dynamic registration in Ice 3.7:

@@ -158,7 +158,7 @@ struct shared_state {
 
   void complete(ticket id, result<serial> outcome) { effects.completions.push_back({id, std::move(outcome)}); }
   void complete_command(ticket id, const result<void>& outcome) {
-    complete(id, outcome.map([this] { return history().last; }));
+    complete(id, outcome.transform([this] { return history().last; }));
   }
 
   void report(event_kind kind, std::string replica_name, std::string text,

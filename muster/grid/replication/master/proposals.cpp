@@ -52,7 +52,7 @@ proposals::batch proposals::stage_batch(std::size_t changes_max, std::size_t byt
         call.is_barrier ? result<void>{} : shared_.machine.stage_proposal(next(last), call.change, out.rows);
     if (out.rows.size() == rows_before) {  // a change without effect gets no serial
       staged_.push_back(
-          {call.id, /*after=*/last, staged.map([&] { return last; }), change_bytes, leadership_.request()});
+          {call.id, /*after=*/last, staged.transform([&] { return last; }), change_bytes, leadership_.request()});
       continue;
     }
     last = next(last);

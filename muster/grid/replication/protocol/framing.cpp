@@ -98,7 +98,7 @@ result<std::optional<bytes>> frame_assembly::add(byte_view frame) {
   bytes assembled;
   assembled.reserve(message.held_bytes);
   for (const auto& [part_index, part] : message.parts) {
-    assembled.insert(assembled.end(), part.begin(), part.end());
+    assembled.append_range(part);
   }
   held_bytes_ -= message.held_bytes;
   partials_.erase(found);

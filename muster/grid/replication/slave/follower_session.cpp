@@ -70,8 +70,7 @@ void follower::acknowledge(instant now) {
 }
 
 bool follower::replica_set_shows_own_endpoints() const {
-  return std::ranges::find(shared_.replica_set.replicas, replica_info{shared_.options.name, shared_.endpoints}) !=
-         shared_.replica_set.replicas.end();
+  return std::ranges::contains(shared_.replica_set.replicas, replica_info{shared_.options.name, shared_.endpoints});
 }
 
 void follower::handle_append(peer_id from, append received, instant now) {

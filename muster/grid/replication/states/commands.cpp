@@ -85,7 +85,7 @@ result<void> commands::pause(ticket id, bool pauses, instant now) {
                 "Muster.Registry.Arbiter",
                 shared_.options.name);
   }
-  return check_free(/*outranks_rejoin=*/true).map([&] { pause_.begin(id, pauses, now); });
+  return check_free(/*outranks_rejoin=*/true).transform([&] { pause_.begin(id, pauses, now); });
 }
 
 result<void> commands::bootstrap(ticket id, bool force, instant now) {

@@ -116,7 +116,7 @@ void starting::report_silent_replicas(const std::vector<self_description>& other
   const bool was_master = shared_.journal.meta().last_role == role::master;
   for (const auto& replica : shared_.journal.meta().known_replicas) {
     if ((replica.name != shared_.options.name || !was_master) &&
-        std::ranges::find(others, replica.name, &self_description::name) == others.end()) {
+        !std::ranges::contains(others, replica.name, &self_description::name)) {
       silent_names.push_back(replica.name);
     }
   }

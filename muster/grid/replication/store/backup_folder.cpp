@@ -60,7 +60,7 @@ result<std::uint64_t> write_backup(const std::filesystem::path& folder, const ba
   const auto lock = claim_backup_folder(folder);
   if (!lock) return fail(lock.error());
   auto size = write_backup_files(folder, heading, rows).and_then([&](std::uint64_t written) {
-    return read_backup_again(folder).map([&] { return written; });
+    return read_backup_again(folder).transform([&] { return written; });
   });
   if (size) return size;
   for (const char* name : {"data.mdb", revocations_file}) ::unlink((folder / name).c_str());

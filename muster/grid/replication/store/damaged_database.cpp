@@ -12,7 +12,7 @@ result<std::filesystem::path> drop_harmless_damage(const data_directory& directo
   auto kept = unused_file_name(directory.path(), "damaged");
   return find_sound_part(*source)
       .and_then([&](const intact_part& part) { return rewrite_database(*source, part, directory.path(), kept); })
-      .map([&] { return kept; });
+      .transform([&] { return kept; });
 }
 
 result<std::optional<replication::durable_meta>> verified_meta_of(const data_directory& directory) {
@@ -29,7 +29,7 @@ result<std::filesystem::path> set_database_aside(const data_directory& directory
                                                  const std::optional<replication::durable_meta>& verified) {
   auto kept = unused_file_name(directory.path(), "damaged");
   const auto meta = after_loss(verified.value_or(replication::durable_meta{}));
-  return write_empty_database(directory.path(), encode(meta), kept).map([&] { return kept; });
+  return write_empty_database(directory.path(), encode(meta), kept).transform([&] { return kept; });
 }
 
 }  // namespace muster::os

@@ -71,9 +71,9 @@ class sample_database {
   }
   [[nodiscard]] result<tests::store_content> open_and_load() const {
     tests::content_reader reader;
-    return lmdb_store::open(directory, {}).and_then([&](const auto& store) { return store->load(reader); }).map([&] {
-      return reader.content();
-    });
+    return lmdb_store::open(directory, {})
+        .and_then([&](const auto& store) { return store->load(reader); })
+        .transform([&] { return reader.content(); });
   }
 
   /// What a start makes of the file must be the truth, or nothing. Returns whether damage was found.

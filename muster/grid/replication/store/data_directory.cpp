@@ -32,7 +32,7 @@ std::string lock_owner(int fd) {
 
 /// Returns `invalid_argument` for problems that the operator can solve with another path or permission, and a storage
 /// failure for all others.
-tl::unexpected<error> failure_to(const std::string& action, int errno_value) {
+std::unexpected<error> failure_to(const std::string& action, int errno_value) {
   switch (errno_value) {
     case EACCES:
     case EPERM:

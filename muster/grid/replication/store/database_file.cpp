@@ -92,7 +92,7 @@ result<std::uint64_t> database_file::write_rows(std::uint64_t generation, const 
     digest += row.checksum;
     return append({sizeof key, &key}, row);
   });
-  return written.map([&] { return digest; });
+  return written.transform([&] { return digest; });
 }
 
 result<void> database_file::write_named(const char* table, const std::map<std::string, bytes, std::less<>>& records) {
@@ -124,7 +124,7 @@ result<std::uint64_t> database_file::finish(const std::filesystem::path& kept_as
     return storage_failure(errno, fmt::format("cannot create '{}'", final_name.string()));
   }
   env_.close();
-  return sync_directory(directory_).map([&] { return static_cast<std::uint64_t>(status.st_size); });
+  return sync_directory(directory_).transform([&] { return static_cast<std::uint64_t>(status.st_size); });
 }
 
 std::filesystem::path unused_file_name(const std::filesystem::path& directory, std::string_view prefix) {

@@ -29,11 +29,11 @@ std::uint64_t format_in(byte_view stored) {
 
 }  // namespace
 
-tl::unexpected<error> damage_in(const std::filesystem::path& file, std::string_view clause) {
+std::unexpected<error> damage_in(const std::filesystem::path& file, std::string_view clause) {
   return fail(errc::corrupt, "'{}' is damaged: {}", file.string(), clause);
 }
 
-tl::unexpected<error> database_reader::damage(std::string_view clause) const {
+std::unexpected<error> database_reader::damage(std::string_view clause) const {
   if (!pages_.check_reads()) return fail(pages_.check_reads().error());
   return damage_in(directory_ / "data.mdb", clause);
 }

@@ -70,7 +70,7 @@ class database_reader {
   [[nodiscard]] result<void> read_numbered(const std::string& name, Checksum checksum_of, Visit visit);
   /// Returns the error for corruption. After an I/O error it returns that error instead, because unread data only looks
   /// corrupt.
-  [[nodiscard]] tl::unexpected<error> damage(std::string_view clause) const;
+  [[nodiscard]] std::unexpected<error> damage(std::string_view clause) const;
 
   std::filesystem::path directory_;
   lmdb::page_reader pages_;
@@ -83,6 +83,6 @@ class database_reader {
 };
 
 /// Returns the error for a corrupt file. `clause` gives the detail, such as "page 7 is unreadable".
-[[nodiscard]] tl::unexpected<error> damage_in(const std::filesystem::path& file, std::string_view clause);
+[[nodiscard]] std::unexpected<error> damage_in(const std::filesystem::path& file, std::string_view clause);
 
 }  // namespace muster::os

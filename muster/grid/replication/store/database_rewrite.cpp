@@ -23,7 +23,7 @@ result<std::uint64_t> copy_content(database_reader& source, const intact_part& p
     return outcome = target.append({sizeof key, &key}, {change, change_checksum(number, change)});
   });
   if (outcome) outcome = part.harmless_damage ? source.pages().check_reads() : read;
-  return outcome.map([&] { return *digest; });
+  return outcome.transform([&] { return *digest; });
 }
 
 result<database_file> begin_copy_of(const database_reader& source, const std::filesystem::path& directory) {
@@ -82,7 +82,7 @@ result<void> rewrite_database(database_reader& source, const intact_part& part, 
   meta[std::string{database_format::original_file_key}] = source.is_copy() ? bytes{} : target->identity();
   return target->write_named(database_format::meta_table, meta)
       .and_then([&] { return target->finish(kept_as); })
-      .map([](std::uint64_t) {});
+      .transform([](std::uint64_t) {});
 }
 
 result<void> write_empty_database(const std::filesystem::path& directory, const bytes& state,
@@ -96,7 +96,7 @@ result<void> write_empty_database(const std::filesystem::path& directory, const 
   return target->select(database_format::log_table, MDB_INTEGERKEY)
       .and_then([&] { return target->write_named(database_format::meta_table, meta); })
       .and_then([&] { return target->finish(kept_as); })
-      .map([](std::uint64_t) {});
+      .transform([](std::uint64_t) {});
 }
 
 }  // namespace muster::os

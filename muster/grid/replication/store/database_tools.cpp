@@ -165,7 +165,7 @@ result<file_descriptor> claim_backup_folder(const std::filesystem::path& folder)
   if (lock && ::flock(lock.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
     return fail(errc::locked, "another backup is being written to '{}'", folder.string());
   }
-  return check_empty(folder, "a backup").map([&] { return std::move(lock); });
+  return check_empty(folder, "a backup").transform([&] { return std::move(lock); });
 }
 
 result<std::uint64_t> backup_database(const std::filesystem::path& database, const std::filesystem::path& backup,

@@ -47,7 +47,7 @@ result<void> event_file_writer::append(std::string_view lines) {
   if (!has_room()) {
     if (auto opened = open_newest(); !opened) return opened;
   }
-  return write(lines).map([&] { index_appended(lines.size()); });
+  return write(lines).transform([&] { index_appended(lines.size()); });
 }
 
 void event_file_writer::index_appended(std::size_t byte_count) {

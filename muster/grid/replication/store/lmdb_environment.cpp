@@ -36,7 +36,7 @@ errc code_of(int status) noexcept {
   }
 }
 
-tl::unexpected<error> failure(int status, std::string_view action) {
+std::unexpected<error> failure(int status, std::string_view action) {
   // An LMDB reader locks the byte of `lock.mdb` whose offset is its process id. EAGAIN means that another process holds
   // that byte. Two processes can have the same id only if they run in different containers.
   if (status == EAGAIN) {

@@ -19,7 +19,7 @@ namespace muster::os::lmdb {
 
 /// The error code for an LMDB status.
 [[nodiscard]] errc code_of(int status) noexcept;
-[[nodiscard]] tl::unexpected<error> failure(int status, std::string_view action);
+[[nodiscard]] std::unexpected<error> failure(int status, std::string_view action);
 
 [[nodiscard]] MDB_val value_of(byte_view content) noexcept;
 [[nodiscard]] MDB_val value_of(std::string_view text) noexcept;

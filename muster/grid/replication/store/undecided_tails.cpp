@@ -38,7 +38,7 @@ result<std::set<std::uint64_t>> read_applied(const std::filesystem::path& tail) 
 
 result<void> note_applied(const std::filesystem::path& tail, const std::set<std::uint64_t>& numbers,
                           std::size_t total) {
-  if (numbers.size() >= total) return mark_decided(tail).map([](bool) {});
+  if (numbers.size() >= total) return mark_decided(tail).transform([](bool) {});
   const auto mark = undecided_mark_of(tail);
   if (std::error_code failure; !std::filesystem::exists(mark, failure)) return {};
   const auto lines = fmt::format("{}\n", fmt::join(numbers, "\n"));

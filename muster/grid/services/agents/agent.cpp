@@ -219,7 +219,7 @@ void agent::handle_wake(const services::wake_request& wanted) {
 
 agent::ready agent::poll_ready(std::int64_t wall_clock_ms, instant now) {
   auto local = local_.poll_ready(wall_clock_ms, now);
-  ready_.events.insert(ready_.events.end(), local.events.begin(), local.events.end());
+  ready_.events.append_range(local.events);
   ready_.to_store = std::move(local.to_store);
   ready_.probes = std::move(local.probes);
   follow_source(now);

@@ -167,7 +167,7 @@ result<void> local_services::define(definitions wanted) {
   auto& [edits, wall_clock_ms] = wanted;
   auto next = current_;
   auto all = removals_for(current_, edits);
-  all.insert(all.end(), edits.begin(), edits.end());
+  all.append_range(edits);
   for (const auto& edit : all) {
     const auto applied = catalog::repeats(next.services(), edit) ? result<void>{} : apply_to(next, edit, wall_clock_ms);
     if (!applied) return fail(applied.error().code, "'{}': {}", summary_of(edit).subject, applied.error().message);
@@ -194,7 +194,7 @@ void local_services::handle_stored(const result<void>& outcome, instant now) {
     stored_ = *std::move(written);
   } else {
     // The later edits may depend on those that have failed, so they fail too.
-    done.callers.insert(done.callers.end(), waiting_.callers.begin(), waiting_.callers.end());
+    done.callers.append_range(waiting_.callers);
     if (waiting_.defined) done.defined = std::move(waiting_.defined);
     done.before.merge(std::exchange(waiting_, {}).before);
     roll_back(done);

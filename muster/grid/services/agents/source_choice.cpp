@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <ranges>
 #include <utility>
 #include "muster/base/invariant.hpp"
 #include "muster/base/prng.hpp"
@@ -109,10 +110,7 @@ bool source_choice::is_heard(link_id link) const {
 }
 
 std::vector<link_id> source_choice::links() const {
-  std::vector<link_id> out;
-  out.reserve(replicas_.size());
-  for (const auto& [link, one] : replicas_) out.push_back(link);
-  return out;
+  return replicas_ | std::views::keys | std::ranges::to<std::vector>();
 }
 
 std::map<link_id, std::uint64_t> source_choice::confirmers(instant now) const {

@@ -1,5 +1,7 @@
 #include "muster/grid/services/problems/problem_selection.hpp"
 
+#include <ranges>
+
 #include "muster/base/utf8.hpp"
 #include "muster/grid/services/problems/redaction.hpp"
 
@@ -35,10 +37,7 @@ void problem_selection::update(const problem_map& found, instant now) {
 }
 
 std::vector<reported_problem> problem_selection::selected() const {
-  std::vector<reported_problem> out;
-  out.reserve(selected_.size());
-  for (const auto& [key, one] : selected_) out.push_back(one);
-  return out;
+  return selected_ | std::views::values | std::ranges::to<std::vector>();
 }
 
 }  // namespace muster::problems

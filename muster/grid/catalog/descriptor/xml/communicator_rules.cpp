@@ -106,10 +106,8 @@ void property_set(element_reader& reader, scope context) {
   IceGrid::PropertySetDescriptor element_set;
   context.property_set = &element_set;
   reader.read_children(context);
-  destination.references.insert(destination.references.end(), element_set.references.begin(),
-                                element_set.references.end());
-  destination.properties.insert(destination.properties.end(), element_set.properties.begin(),
-                                element_set.properties.end());
+  destination.references.append_range(element_set.references);
+  destination.properties.append_range(element_set.properties);
 }
 
 void database(element_reader& reader, scope context) {
