@@ -3,6 +3,11 @@
 /// Includes everything that a program needs to run actors, join a cluster and use its receptionist. See
 /// docs/guide/receptionist.md.
 
+#if __cplusplus < 202302L
+#error \
+    "Muster needs C++23 (-std=c++23), and GCC 16 or later, or clang 22 or later with the standard library of that GCC"
+#endif
+
 // Programs may rely on each header that a release brought in, even indirectly. So this list never shrinks.
 #include <algorithm>
 #include <any>

@@ -136,8 +136,7 @@ void warn_of_overrides_by_environment(const property_arguments& arguments, const
 void translate_for_tool(const property_arguments& arguments, config::property_map& properties) {
   std::vector<std::string> warnings;
   const auto ignored = config::translate_ice_38(properties, warnings);
-  for (const auto& argument : arguments) {
-    const auto& name = argument.first;
+  for (const auto& [name, value] : arguments) {
     if (ignored.contains(name)) {
       warn_of_unused(name, "because its value is not a whole number, or because an Ice 3.7 property overrides it");
     } else if (properties.contains(name) && ice::is_unknown_to_ice(name)) {

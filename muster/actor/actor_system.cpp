@@ -93,6 +93,10 @@ result<actor_kernel::endpoint_ptr> actor_system::find_on_this_node(const actor_a
   return kernel_->find(address.path, address.incarnation);
 }
 
+std::unexpected<error> actor_system::wrong_type(const actor_address& address, const actor_kernel::message_type& type) {
+  return fail(errc::incompatible, "{} does not accept messages of type '{}'", address, type.log_name);
+}
+
 result<any_ref> actor_system::resolve(const actor_address& address) const {
   auto target = find_on_this_node(address);
   if (!target) return fail(std::move(target).error());

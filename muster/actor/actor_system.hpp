@@ -184,6 +184,8 @@ class actor_system : public actor_kernel::spawning<actor_system> {
 
  private:
   [[nodiscard]] result<actor_kernel::endpoint_ptr> find_on_this_node(const actor_address& address) const;
+  [[nodiscard]] static std::unexpected<error> wrong_type(const actor_address& address,
+                                                         const actor_kernel::message_type& type);
 
   // Declared before `kernel_`, so that the executor is destroyed after the kernel that uses it.
   const std::shared_ptr<actor_executor> executor_;
@@ -202,10 +204,7 @@ result<actor_ref<M>> actor_system::resolve(const actor_address& address) const {
                           &stopped_endpoint<M>::template accept<M>);
   }
   const auto accept_message = actor_kernel::acceptor_of<M>(**target);
-  if (accept_message == nullptr) {
-    return fail(errc::incompatible, "{} does not accept messages of type '{}'", to_string(address),
-                actor_kernel::type_of<M>.log_name);
-  }
+  if (accept_message == nullptr) return wrong_type(address, actor_kernel::type_of<M>);
   return refs::typed<M>(*std::move(target), accept_message);
 }
 

@@ -108,4 +108,13 @@ result<void> add_and_start(const boost::intrusive_ptr<cell>& new_cell, cell* par
   return {};
 }
 
+result<endpoint_ptr> spawn_cell(const spawn_location& location, const spawn_options& options,
+                                std::string_view actor_type, bool can_restart,
+                                const std::function<cell*(cell::init_args&&)>& make_cell) {
+  auto prepared = prepare_spawn(location, options, actor_type, can_restart);
+  if (!prepared) return fail(std::move(prepared).error());
+  boost::intrusive_ptr<cell> new_cell{make_cell(*std::move(prepared))};
+  return add_and_start(new_cell, location.parent.get()).transform([&] { return endpoint_ptr{std::move(new_cell)}; });
+}
+
 }  // namespace muster::actor_kernel

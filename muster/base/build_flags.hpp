@@ -2,15 +2,9 @@
 
 #include <version>
 
-#ifdef __has_feature
-#define MUSTER_HAS_FEATURE(name) __has_feature(name)
-#else
-#define MUSTER_HAS_FEATURE(name) 0
-#endif
-
-#if defined(__SANITIZE_THREAD__) || MUSTER_HAS_FEATURE(thread_sanitizer)
+#if __has_feature(thread_sanitizer)
 #define MUSTER_SANITIZER_FLAG "-fsanitize=thread"
-#elif MUSTER_HAS_FEATURE(memory_sanitizer)
+#elif __has_feature(memory_sanitizer)
 #define MUSTER_SANITIZER_FLAG "-fsanitize=memory"
 #elif defined(_GLIBCXX_SANITIZE_VECTOR) && defined(_GLIBCXX_SANITIZE_STD_ALLOCATOR)
 #define MUSTER_SANITIZER_FLAG "-fsanitize=address -D_GLIBCXX_SANITIZE_VECTOR"

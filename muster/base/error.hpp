@@ -47,16 +47,8 @@ struct error {
 
   /// Supports structured bindings: `auto [code, message] = failure`.
   template <std::size_t Index>
-  [[nodiscard]] auto& get() & noexcept {
-    return std::get<Index>(std::tie(code, message));
-  }
-  template <std::size_t Index>
-  [[nodiscard]] const auto& get() const& noexcept {
-    return std::get<Index>(std::tie(code, message));
-  }
-  template <std::size_t Index>
-  [[nodiscard]] auto&& get() && noexcept {
-    return std::move(get<Index>());
+  [[nodiscard]] auto&& get(this auto&& self) noexcept {
+    return std::forward_like<decltype(self)>(std::get<Index>(std::tie(self.code, self.message)));
   }
 };
 

@@ -2,6 +2,10 @@
 
 namespace muster {
 
+void event::add_field(std::string_view key, fmt::format_args value) {
+  fields.push_back({key, fmt::vformat("{}", value)});
+}
+
 std::string_view to_string(severity level) noexcept {
   switch (level) {
     case severity::trace: return "trace";

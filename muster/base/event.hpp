@@ -29,17 +29,15 @@ struct event {
   event(severity event_level, std::string_view event_name) : level{event_level}, name{event_name} {}
 
   /// Adds a value: `event{severity::info, "slave_dropped"}.with("slave", name).with("serial", serial)`.
-  template <typename T>
-  event&& with(std::string_view key, const T& value) && {
-    fields.push_back({key, fmt::format("{}", value)});
-    return std::move(*this);
+  /// For an event in a variable, avoid `e = std::move(e).with(...)`: the self-move loses the fields.
+  template <typename Self, typename T>
+  Self&& with(this Self&& self, std::string_view key, const T& value) {
+    self.add_field(key, fmt::make_format_args(value));
+    return std::forward<Self>(self);
   }
-  /// Adds a value to an event in a variable. Avoid `e = std::move(e).with(...)`: the self-move loses the fields.
-  template <typename T>
-  event& with(std::string_view key, const T& value) & {
-    fields.push_back({key, fmt::format("{}", value)});
-    return *this;
-  }
+
+ private:
+  void add_field(std::string_view key, fmt::format_args value);
 };
 
 /// The interface of a log. Any thread may write to it, and a write never waits for a network peer. `wants` lets the

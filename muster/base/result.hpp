@@ -13,13 +13,19 @@ namespace muster {
 template <typename T>
 using result = std::expected<T, error>;
 
+/// The part of `fail` that does not depend on the arguments' types. Inlining it into thousands of callers would slow
+/// the build down.
+[[nodiscard, gnu::cold]] std::unexpected<error> format_failure(errc code, fmt::string_view message_format,
+                                                               fmt::format_args args);
+
 /// Makes a failed `result` from a code and a formatted message.
 template <typename... Args>
 [[nodiscard]] std::unexpected<error> fail(errc code, fmt::format_string<Args...> message_format, Args&&... args) {
-  return std::unexpected<error>{error{code, fmt::format(message_format, std::forward<Args>(args)...)}};
+  return format_failure(code, message_format, fmt::make_format_args(args...));
 }
 
 /// Passes an error on unchanged.
-[[nodiscard]] inline std::unexpected<error> fail(error cause) { return std::unexpected<error>{std::move(cause)}; }
+[[nodiscard, gnu::cold]] std::unexpected<error> fail(const error& cause);
+[[nodiscard, gnu::cold]] std::unexpected<error> fail(error&& cause);
 
 }  // namespace muster

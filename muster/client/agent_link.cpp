@@ -36,9 +36,7 @@ void warn_if_unused(const agent_link& link, const char* variable, const std::str
 result<agent_access> find_agent(const agent_options& given, std::string_view address_source) {
   auto url = given_or_variable(given.address, "MUSTER_ADDR");
   if (url.empty()) url = "127.0.0.1";
-  if (!url.contains('/')) {
-    url = fmt::format("http://{}{}", url, split_authority(url).port ? "" : ":8500");
-  }
+  if (!url.contains('/')) url = fmt::format("http://{}{}", url, split_authority(url).port ? "" : ":8500");
   // Reject an invalid URL without quoting it, because it may contain a password.
   if (!curl::endpoint_of(url) || url.find_first_of("@?# ") != std::string::npos) {
     return fail(errc::invalid_argument, "{} a URL such as http://127.0.0.1:8500", address_source);

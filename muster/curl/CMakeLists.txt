@@ -5,4 +5,4 @@ if(NOT TARGET CURL::libcurl)
   return()
 endif()
 
-muster_folder(COLD DEPENDS os LIBRARIES CURL::libcurl OpenSSL::SSL)
+muster_folder(TOGETHER COLD DEPENDS os LIBRARIES CURL::libcurl OpenSSL::SSL)

@@ -107,9 +107,7 @@ void participant::protocol::handle_removed_notice(const message& message, const 
 void participant::protocol::request_rejoin(incarnation above, std::string_view invited_by, std::string reason) {
   rejoin out{.above = above, .invited_by = std::string{invited_by}, .seeds = {}, .reason = std::move(reason)};
   const auto add_seed = [&](std::string_view address) {
-    if (address != self_->address && !std::ranges::contains(out.seeds, address)) {
-      out.seeds.emplace_back(address);
-    }
+    if (address != self_->address && !std::ranges::contains(out.seeds, address)) out.seeds.emplace_back(address);
   };
   for (const std::string& address : options_.seeds) add_seed(address);
   if (invited_by.empty()) {

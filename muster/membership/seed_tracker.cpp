@@ -25,7 +25,7 @@ seed_tracker::seed_tracker(const options& options, const member_table& table, pr
       silent_seeds_{.awaited_until = now + options_.silent_seed_timeout},
       seed_wait_{options_.may_be_seed, now} {
   for (const auto& address : options_.seeds) {
-    const bool is_duplicate = std::ranges::any_of(seeds_, [&](const seed& seed) { return seed.address == address; });
+    const bool is_duplicate = std::ranges::contains(seeds_, address, &seed::address);
     if (is_duplicate) continue;
     const auto& configured = options_.configured_seeds;
     seeds_.push_back({.address = address,

@@ -20,9 +20,7 @@ suspicion::suspicion(const options& options, std::size_t member_count, incarnati
       accusers_{first_accuser} {}
 
 bool suspicion::confirm(incarnation accuser) {
-  if (accusers_.size() > confirmations_needed_ || std::ranges::contains(accusers_, accuser)) {
-    return false;
-  }
+  if (accusers_.size() > confirmations_needed_ || std::ranges::contains(accusers_, accuser)) return false;
   accusers_.push_back(accuser);
   return true;
 }

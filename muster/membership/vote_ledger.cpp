@@ -199,18 +199,14 @@ bool vote_ledger::allows_serving(instant now) const {
 }
 
 bool vote_ledger::is_removal_confirmed(const entry& removed, instant now) const {
-  return *removed.removed_at + long_lease() < now && std::ranges::all_of(
-                                                         members_,
-                                                         [&](const auto& item) {
-                                                           const entry& voter = item.second;
-                                                           if (voter.stopped_at)
-                                                             return *voter.stopped_at + long_lease() < now;
-                                                           if (voter.removed_at || *removed.removed_at < voter.added_at)
-                                                             return true;
-                                                           const voter_view view = voter.view_of(removed);
-                                                           return view.revision == removed.revision &&
-                                                                  view.excludes_from <= now;
-                                                         });
+  if (now <= *removed.removed_at + long_lease()) return false;
+  return std::ranges::all_of(members_, [&](const auto& item) {
+    const entry& voter = item.second;
+    if (voter.stopped_at) return *voter.stopped_at + long_lease() < now;
+    if (voter.removed_at || *removed.removed_at < voter.added_at) return true;
+    const voter_view view = voter.view_of(removed);
+    return view.revision == removed.revision && view.excludes_from <= now;
+  });
 }
 
 bool vote_ledger::settle_removals(instant now) {

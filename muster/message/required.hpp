@@ -30,7 +30,7 @@ inline constexpr auto label =
 /// Instantiating this always fails. The error shows the template arguments: the message type, the member and its type.
 template <typename Message, auto Member, typename Type>
 struct member_that_cannot_be_sent {
-  static_assert(!std::is_same_v<Type, Type>,
+  static_assert(false,
                 "this member cannot be sent to another node, for example because it is a pointer: give its type a "
                 "muster::codec, or leave it out; docs/reference/messages.md says what can be sent");
 };

@@ -103,9 +103,7 @@ void page_server::advance(std::uint64_t number) {
     if (size == 0 || (size < 0 && errno != EAGAIN)) return close(number);
     if (size > 0 && response.empty()) {
       request.append(buffer.data(), static_cast<std::size_t>(size));
-      if (request.contains('\n') || request.size() > request_bytes_max) {
-        response = respond(pages_, request);
-      }
+      if (request.contains('\n') || request.size() > request_bytes_max) response = respond(pages_, request);
     }
   }
   loop_.when_ready(socket.get(), written_bytes < response.size() ? readiness::writable : readiness::readable,

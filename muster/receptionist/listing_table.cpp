@@ -129,9 +129,7 @@ bool listing_table::handle_some(pending_update& batch, std::size_t changes_max) 
   while (batch.next < end) {
     // Free each change now. Freeing them all together would make the last call for this batch slow.
     const gossip::change incoming = std::exchange(batch.update.changes[batch.next++], {});
-    if (incoming.origin.node == own_name_ || std::ranges::contains(*batch.hidden, incoming.origin)) {
-      continue;
-    }
+    if (incoming.origin.node == own_name_ || std::ranges::contains(*batch.hidden, incoming.origin)) continue;
     known_origin& source = origin_of(incoming.origin);
     if (apply(any_key{incoming.key},
               {source.record, incoming.entry.path, incoming.entry.incarnation, incoming.entry.type},

@@ -104,11 +104,10 @@ class register_ {  // NOLINT(readability-identifier-naming): `register` is a key
             actor_ref<registered> answer_to = {})
       : key{requested_key}, ref{std::move(service)}, type{&actor_kernel::type_of<T>}, reply_to{std::move(answer_to)} {}
 
-  [[nodiscard]] register_ while_alive() && {
-    ends_with_actor = true;
-    return std::move(*this);
+  [[nodiscard]] register_ while_alive(this register_ request) {
+    request.ends_with_actor = true;
+    return request;
   }
-  [[nodiscard]] register_ while_alive() const& { return register_{*this}.while_alive(); }
 
   any_key key;
   any_ref ref;

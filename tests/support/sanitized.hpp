@@ -1,20 +1,13 @@
 #pragma once
 
-// clang and GCC report their sanitizers in different ways. A build for coverage is as slow as theirs.
-#ifdef MUSTER_COVERAGE
+// A build for coverage is as slow as one with a sanitizer.
+#if defined(MUSTER_COVERAGE) || __has_feature(address_sanitizer) || __has_feature(thread_sanitizer)
 #define MUSTER_SANITIZED true
-#elif defined(__clang__)
-#define MUSTER_SANITIZED (__has_feature(address_sanitizer) || __has_feature(thread_sanitizer))
-#if __has_feature(thread_sanitizer)
-#define MUSTER_THREADS_SANITIZED
-#endif
-#elif defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-#define MUSTER_SANITIZED true
-#ifdef __SANITIZE_THREAD__
-#define MUSTER_THREADS_SANITIZED
-#endif
 #else
 #define MUSTER_SANITIZED false
+#endif
+#if __has_feature(thread_sanitizer)
+#define MUSTER_THREADS_SANITIZED
 #endif
 
 namespace muster::tests {

@@ -145,9 +145,7 @@ result<int> show_logs(const command_line& line, const api_client& registry, cons
     if (line.follows) selected = registry.call("GET", {"servers"}, line.selection).value_or(selected).as_array();
     std::vector<log_source> out;
     for (const auto& server : selected) out.push_back({field(server, "id")});
-    if (is_whole_application) {
-      out.append_range(failed.of_application(line.selection.front().second, selected));
-    }
+    if (is_whole_application) out.append_range(failed.of_application(line.selection.front().second, selected));
     return out;
   });
 }

@@ -92,7 +92,7 @@ result<int> show_cluster(const command_line& line) {
     if (!page) return fail(page.error());
     const auto& found = page->as_array();
     if (found.empty() || (!items.empty() && found.back() == items.back())) break;
-    items.append_range(found);
+    items.insert(items.end(), found.begin(), found.end());
     if (line.action == config::operate_verb::cluster_members) break;
     position = {{"after", field(found.back(), "key")}};
   }

@@ -221,7 +221,7 @@ void report_changes(const config::deploy_program& command, const starting_point&
                                     /*shows_values=*/command.is_dry_run);
   if (changes_strategy(command, start.found) && start.found.stores_strategies) {
     const auto more = changes_of_strategy(start.found.strategy, strategy_for(command, start.found));
-    changes.append_range(more);
+    changes.insert(changes.end(), more.begin(), more.end());
   } else if (changes_strategy(command, start.found)) {
     print_warning("muster run", "the update strategy is not stored, because a replica is older than 0.7.0");
   }

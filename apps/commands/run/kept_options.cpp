@@ -62,9 +62,7 @@ std::vector<std::string> merge_variables(std::vector<std::string> deployed, cons
 
 std::vector<std::string> merge_tags(std::vector<std::string> deployed, const std::vector<std::string>& named) {
   for (const auto& tag : named) {
-    if (!fmt::format(",{},", fmt::join(deployed, ",")).contains(',' + tag + ',')) {
-      deployed.push_back(tag);
-    }
+    if (!fmt::format(",{},", fmt::join(deployed, ",")).contains(',' + tag + ',')) deployed.push_back(tag);
   }
   return deployed;
 }

@@ -180,7 +180,7 @@ struct checked_traits : promise_for<Return> {
 /// to suppress follow-up errors.
 template <typename Return>
 struct promise_without_context : promise_for<Return>::promise_type {
-  static_assert(!std::is_same_v<Return, Return>,
+  static_assert(false,
                 "a coroutine of an actor takes the actor's context as its first parameter: (context& self, ...)");
   promise_without_context();
 };

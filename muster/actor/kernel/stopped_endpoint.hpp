@@ -10,10 +10,8 @@ namespace muster::actor_kernel {
 /// us the address of an actor that has meanwhile stopped.
 class stopped_target : public endpoint {
  public:
-  stopped_target(std::shared_ptr<kernel_state> kernel, const actor_address& target_address)
-      : endpoint{target_address.path, target_address.incarnation, local_hash(target_address.incarnation)},
-        kernel_{std::move(kernel)},
-        node_{target_address.node} {}
+  stopped_target(std::shared_ptr<kernel_state> kernel, const actor_address& target_address);
+  ~stopped_target() override;
 
   [[nodiscard]] actor_node node() const final { return node_; }
   [[nodiscard]] const kernel_state& kernel() const noexcept final { return *kernel_; }

@@ -184,15 +184,19 @@ timer_id start_periodic_timer(cell& owner, duration period, A message) {
                                                     std::string_view actor_type, bool can_restart);
 /// Adds the new actor to the actor system under its path, and starts it.
 [[nodiscard]] result<void> add_and_start(const boost::intrusive_ptr<cell>& new_cell, cell* parent);
+/// The part of `spawn_at` that does not depend on the message type, and so is compiled only once.
+[[nodiscard]] result<endpoint_ptr> spawn_cell(const spawn_location& location, const spawn_options& options,
+                                              std::string_view actor_type, bool can_restart,
+                                              const std::function<cell*(cell::init_args&&)>& make_cell);
 
 template <typename M>
 result<actor_ref<M>> spawn_at(const spawn_location& location, const spawn_options& options, std::string_view actor_type,
                               std::unique_ptr<instance_factory<M>> factory) {
-  auto prepared = prepare_spawn(location, options, actor_type, factory->can_restart());
-  if (!prepared) return fail(std::move(prepared).error());
-  const boost::intrusive_ptr<typed_cell<M>> new_cell{new typed_cell<M>{*std::move(prepared), std::move(factory)}};
-  if (const auto started = add_and_start(new_cell, location.parent.get()); !started) return fail(started.error());
-  return refs::typed<M>(new_cell, &typed_cell<M>::template accept<M>);
+  auto started = spawn_cell(
+      location, options, actor_type, factory->can_restart(),
+      [&](cell::init_args&& args) -> cell* { return new typed_cell<M>{std::move(args), std::move(factory)}; });
+  if (!started) return fail(std::move(started).error());
+  return refs::typed<M>(*std::move(started), &typed_cell<M>::template accept<M>);
 }
 
 /// Creates instances of the class A, each from the same constructor arguments.
@@ -338,7 +342,7 @@ auto spawning<Derived>::start(const spawn_location& location, const spawn_option
     return spawn_class_at<function_actor<T, std::decay_t<Args>...>>(location, options, type_of<T>.log_name,
                                                                     std::forward<Args>(args)...);
   } else {
-    static_assert(!std::is_same_v<T, T>, "the function of an actor must take (self, message) or (message)");
+    static_assert(false, "the function of an actor must take (self, message) or (message)");
     return result<actor_ref<T>>{};
   }
 }

@@ -142,8 +142,7 @@ bool assignments::cancel_removals(std::uint64_t serial) {
 
 bool assignments::has_removals(const std::string& node, std::uint64_t serial) const {
   const auto pending = removals_.find(node);
-  return pending != removals_.end() &&
-         std::ranges::any_of(pending->second, [&](const pending_removal& removal) { return removal.serial == serial; });
+  return pending != removals_.end() && std::ranges::contains(pending->second, serial, &pending_removal::serial);
 }
 
 bool assignments::has_removals(std::uint64_t serial) const {

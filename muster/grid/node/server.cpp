@@ -25,9 +25,7 @@ constexpr duration spawn_result_delay_max = std::chrono::seconds{1};
 
 /// Whether the plan uses the data of this IceBox service. An empty `service` means the data of the whole server.
 bool uses_data(const descriptor::server_plan& plan, const std::string& service) {
-  return service.empty() || std::ranges::any_of(plan.communicators, [&](const auto& communicator) {
-           return communicator.service == service;
-         });
+  return service.empty() || std::ranges::contains(plan.communicators, service, &descriptor::communicator_plan::service);
 }
 
 }  // namespace

@@ -27,9 +27,7 @@ disruption::kind kind_of_step(const std::string& id, const record& progress, con
 /// A node that is meant to run a server of the application after the rollout, but cannot. Empty if there is none.
 std::string find_unfit_node(const record& progress, const scope& changes, const grid_view& grid) {
   auto servers = changes.target;
-  if (stored_direction(progress) == direction::back) {
-    servers.append_range(changes.removed);
-  }
+  if (stored_direction(progress) == direction::back) servers.append_range(changes.removed);
   for (const auto& id : servers) {
     const auto server = grid.server(id);
     const auto& node = destination_of(server, progress);

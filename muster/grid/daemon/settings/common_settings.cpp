@@ -98,9 +98,7 @@ property_map discovery_plugin_properties(const property_map& properties) {
     const auto& [name, value] = *it;
     if (value.empty() || value == "0") continue;
     // The operator may give the plug-in any name, so also search the value, which names the plug-in's entry point.
-    if (name == "Ice.Plugin.IceLocatorDiscovery" || value.contains("IceLocatorDiscovery")) {
-      out.insert(*it);
-    }
+    if (name == "Ice.Plugin.IceLocatorDiscovery" || value.contains("IceLocatorDiscovery")) out.insert(*it);
   }
   return out;
 }

@@ -1,12 +1,15 @@
 #include "muster/grid/front_end/dns/packet.hpp"
 
-#include <ldns/ldns.h>
 #include <algorithm>
-#include <cstdbool>  // without it, ldns defines `bool` as a macro
 #include <cstdlib>
 #include <memory>
 #include <set>
 #include <span>
+
+#include <stdbool.h>  // without it, ldns defines `bool` as a macro
+
+#include <ldns/ldns.h>
+
 #include "muster/base/invariant.hpp"
 #include "muster/grid/front_end/dns/zone.hpp"
 

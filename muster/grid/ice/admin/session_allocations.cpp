@@ -33,14 +33,12 @@ void client_session_servant::allocateObjectByTypeAsync(std::string type, object_
 
 void client_session_servant::releaseObjectAsync(Ice::Identity id, done response, exception_callback exception,
                                                 const Ice::Current&) {
-  host_->service().allocation_service().release(session_.id, id,
-                                                [self = shared_from_this(), id, response = std::move(response),
-                                                 exception = std::move(exception)](const result<void>& outcome) {
-                                                  if (!outcome)
-                                                    return exception(to_allocation_exception(outcome.error(), id));
-                                                  self->trace_and_respond(event{severity::info, "object_released"}, id,
-                                                                          response, exception);
-                                                });
+  auto respond = [self = shared_from_this(), id, response = std::move(response),
+                  exception = std::move(exception)](const result<void>& outcome) {
+    if (!outcome) return exception(to_allocation_exception(outcome.error(), id));
+    self->trace_and_respond(event{severity::info, "object_released"}, id, response, exception);
+  };
+  host_->service().allocation_service().release(session_.id, id, std::move(respond));
 }
 
 void client_session_servant::setAllocationTimeoutAsync(int timeout, done response, exception_callback,

@@ -70,7 +70,7 @@ void session_registry::acquire_lock(session::session_id id, lock_done answer) {
   strand_.post([this, id, answer = std::move(answer)] {
     const auto* info = table_.find(id);
     // An ended session must not take the lock: nothing would release it.
-    answer(info != nullptr ? lock_.acquire(id, info->user) : std::unexpected<session::access_denied>{{}});
+    answer(info != nullptr ? lock_.acquire(id, info->user) : std::unexpected{session::access_denied{}});
   });
 }
 
