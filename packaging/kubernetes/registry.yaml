@@ -90,7 +90,7 @@ spec:
             matchLabels: {app: muster}
       containers:
         - name: registry
-          image: localhost/muster:0.9.0
+          image: localhost/muster:0.10.0
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}

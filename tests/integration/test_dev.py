@@ -371,7 +371,7 @@ class SmallProjectTest(DevTest):
             self.assertNotIn("\x1b", result.stderr, "only a terminal gets the progress")
 
     def test_the_tests_that_need_root_and_a_debian_tree_run_only_with_all(self):
-        self.make_project("add_test(integration.locate true)\nadd_test(integration.debian_13 true)\n"
+        self.make_project("add_test(integration.locate true)\nadd_test(integration.bare_debian true)\n"
                           "add_test(integration.systemd true)")
         result = self.run_tests()
         self.assertEqual((result.returncode, re.findall(r"integration\.(\w+) \.+", result.stdout)), (0, ["locate"]))

@@ -1,5 +1,5 @@
 """What `./dev package` makes from a release build: the files, dependencies and licences, and a program that is built
-with the packages. These tests only unpack them; test_debian_13.py and test_systemd.py install them."""
+with the packages. These tests only unpack them; test_bare_debian.py and test_systemd.py install them."""
 
 import glob
 import os
@@ -13,14 +13,14 @@ import unittest
 SOURCES = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BUILD = os.environ["MUSTER_BUILD"]
 CPACK = ["cpack", "--config", os.path.join(BUILD, "CPackConfig.cmake")]
-TARBALL = f"muster-0.9.0-linux-{os.uname().machine}"
+TARBALL = f"muster-0.10.0-linux-{os.uname().machine}"
 # The tests build this program against the package libmuster-dev. It is small, so it compiles quickly. It still needs a
 # static library and headers from the package, and every header that these headers include.
 CONSUMER = """#include <muster/base/error.hpp>
 #include <muster/base/utf8.hpp>
 int main() { return muster::utf8_length("m") == 1 ? 0 : 1; }
 """
-CONSUMER_BUILD = """cmake_minimum_required(VERSION 3.25)
+CONSUMER_BUILD = """cmake_minimum_required(VERSION 4.4)
 project(consumer LANGUAGES CXX)
 find_package(muster 0.1 REQUIRED)
 add_executable(consumer main.cpp)
@@ -88,10 +88,11 @@ class PackagesTest(unittest.TestCase):
     def test_there_are_two_packages_of_one_version(self):
         architecture = run("dpkg", "--print-architecture").strip()
         self.assertEqual({name: os.path.basename(package) for name, package in self.packages.items()},
-                         {name: f"{name}_0.9.0_{architecture}.deb" for name in ("muster", "libmuster-dev")})
+                         {name: f"{name}_0.10.0_{architecture}.deb" for name in ("muster", "libmuster-dev")})
 
     def test_muster_has_the_program_a_man_page_systemd_units_and_examples(self):
-        files = {path: mode for path, mode in self.files("muster").items() if "/muster/docs/" not in path}
+        files = {path: mode for path, mode in self.files("muster").items()
+                 if not re.search("/muster/(docs|licences)/|^/usr/lib/muster/", path)}
         self.assertEqual(files, {
             "/etc/needrestart/conf.d/muster.conf": "-rw-r--r--",
             "/usr/bin/muster": "-rwxr-xr-x",
@@ -123,7 +124,7 @@ class PackagesTest(unittest.TestCase):
             "/usr/share/zsh/vendor-completions/_muster": "-rw-r--r--",
             **{path: "-rw-r--r--" for path in self.files("muster") if "/man1/muster-" in path},
         })
-        self.assertIn("muster 0.9.0", run(self.root + "/usr/bin/muster", "--version"))
+        self.assertIn("muster 0.10.0", run(self.root + "/usr/bin/muster", "--version"))
 
     def test_muster_has_the_whole_manual(self):
         run("diff", "--recursive", "--exclude=Doxyfile", SOURCES + "/docs", self.root + "/usr/share/doc/muster/docs")
@@ -147,10 +148,11 @@ class PackagesTest(unittest.TestCase):
         summary = (licences / "README.md").read_text("utf-8")
         self.assertIn("So the program as a whole is under\n[the GPL, version 2]", summary)
         packages = dict(re.findall(r"(?m)^\| \[(\S+)\]\S+ \| `(\S+=\S+)` \|$", summary))
-        self.assertLessEqual({"libcli11-dev", "libexpected-dev", "node-react", "node-react-dom"}, set(packages))
+        self.assertLessEqual({"libcli11-dev", "libssl3"}, set(packages))
+        self.assertIn("GCC RUNTIME LIBRARY EXCEPTION", (licences / "gcc").read_text("utf-8"))
         self.assertNotIn("libc6", packages)
         licensed = {os.path.basename(path) for path in run("dpkg-query", "--listfiles", *packages).splitlines()}
-        self.assertEqual(set(os.listdir(self.tarball / "lib/muster")) - licensed, set())
+        self.assertEqual(set(os.listdir(self.tarball / "lib/muster")) - licensed, {"libstdc++.so.6", "libgcc_s.so.1"})
         for package in packages:
             for name in re.findall(r"/usr/share/common-licenses/([\w.-]*\w)", (licences / package).read_text("utf-8")):
                 self.assertTrue((licences / "common-licenses" / name).is_file(), f"{package} names {name}")
@@ -221,10 +223,12 @@ class PackagesTest(unittest.TestCase):
             self.assertIn("GNU General Public License, version 2", text)
             self.assertIn("/usr/share/common-licenses/GPL-2", text)
 
-    def test_muster_depends_on_every_library_that_it_loads(self):
-        self.assert_depends("muster", "libc6", r"libstdc\+\+6", r"libzeroc-ice3\.7.*", "liblmdb0.*", "libsystemd0")
-        libraries = re.findall(r"\(NEEDED\).*\[(.*)\]", run("readelf", "-d", self.root + "/usr/bin/muster"))
+    def test_muster_depends_on_every_library_that_it_loads_and_does_not_bring(self):
+        self.assert_depends("muster", "libc6", r"libzeroc-ice3\.7.*", "libssl3.*", "liblmdb0.*", "libsystemd0")
+        needed = re.findall(r"\(NEEDED\).*\[(.*)\]", run("readelf", "-d", self.root + "/usr/bin/muster"))
+        libraries = set(needed) - set(os.listdir(self.root + "/usr/lib/muster"))
         self.assertIn("liblmdb.so.0", libraries)
+        self.assertEqual([name for name in self.dependencies("muster") if re.search("stdc|fmt|boost", name)], [])
         names = self.dependencies("muster")
         owners = [line.split(": ")
                   for line in run("dpkg", "-S", *(f"*/{library}" for library in libraries)).splitlines()]
@@ -235,7 +239,7 @@ class PackagesTest(unittest.TestCase):
             self.assertTrue(providers & names, f"{library} belongs to {providers}")
 
     def test_libmuster_dev_depends_on_the_packages_that_its_pkg_config_and_cmake_files_require(self):
-        self.assert_depends("libmuster-dev", "pkg-config", "libssl-dev", "libexpected-dev", r"libboost1\.\d+-dev")
+        self.assert_depends("libmuster-dev", "pkg-config", "libssl-dev", r"libboost1\.\d+-dev")
         self.assertIn("libzeroc-ice-dev", self.dependencies("libmuster-dev", "Recommends"))
         self.assertNotIn("liblmdb-dev", self.dependencies("libmuster-dev"))
         for our_module, relation, example in (("muster-actors", "Depends", "fmt"),
@@ -246,6 +250,11 @@ class PackagesTest(unittest.TestCase):
                 pc_file = os.path.join(*self.pkg_config("--variable=pcfiledir", module), module + ".pc")
                 owner = run("dpkg", "-S", pc_file).split(":")[0]
                 self.assertIn(owner, self.dependencies("libmuster-dev", relation), f"{module}.pc belongs to {owner}")
+
+    def test_libmuster_dev_names_its_compiler_and_refuses_an_older_one(self):
+        self.assertIn("need GCC 16", run("dpkg-deb", "-f", self.packages["libmuster-dev"], "Description"))
+        with self.assertRaisesRegex(AssertionError, "Muster needs GCC 16 or later"):
+            self.build_with_cmake(CONSUMER_BUILD, "-DCMAKE_CXX_FLAGS=-U__GNUC__ -D__GNUC__=12")
 
     def pkg_config(self, *arguments: str) -> list[str]:
         folder, = glob.glob(self.root + "/usr/lib/**/pkgconfig", recursive=True)

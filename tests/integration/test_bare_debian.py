@@ -1,4 +1,4 @@
-"""On a bare Debian 13, an ordinary user runs the tarball, and ./dev finds its packages."""
+"""On a bare Debian 12 or 13, an ordinary user runs the tarball or the package, and ./dev finds its packages."""
 
 import json
 import pathlib
@@ -24,28 +24,41 @@ TOOLS = ("python3", "bind9-dnsutils", "ca-certificates", "curl")
 
 
 @unittest.skipUnless(IS_ROOT, "only root can make the machine")
-class Debian13Test(unittest.TestCase):
+class BareDebianTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="muster-tarball-")))
-        run(SOURCES / "packaging/make-tarball", BUILD, folder)
-        [cls.tarball] = folder.iterdir()
+        folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="muster-packages-")), "packages")
+        run(SOURCES / "packaging/make-all", BUILD, folder)
+        [cls.tarball] = folder.glob("*.tar.gz")
+        [cls.package] = folder.glob("muster_*.deb")
 
     def setUp(self):
-        self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="muster-debian-13-")), "root")
+        self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="muster-debian-")), "root")
         self.home = self.root / HOME[1:]
 
-    def log_in(self, packages=()):
-        """Makes the machine, which has only loopback, and unpacks the tarball in a user's shell."""
-        copy_debian(13, self.root, packages)
+    def log_in(self, packages=(), release=13):
+        """Makes the machine, and unpacks the tarball in a user's shell."""
+        copy_debian(release, self.root, packages)
+        self.open_shell()
+        shutil.copy(self.tarball, self.home)
+        self.type(f"tar -xf muster-*.tar.gz && mv muster-*/ '{UNPACKED}'")
+
+    def install_package(self, release):
+        """Makes the machine, installs the package, and opens a user's shell."""
+        copy_debian(release, self.root, TOOLS)
+        shutil.copy(self.package, self.root / "muster.deb")
+        in_tree(self.root, "apt-get", "update")
+        in_tree(self.root, "apt-get", "install", "-y", "--no-install-recommends", "/muster.deb")
+        self.open_shell()
+
+    def open_shell(self):
+        """In the shell, the machine has only loopback."""
         write_files(self.root / "etc", {"hosts": "127.0.0.1 localhost\n"})
         in_tree(self.root, "useradd", "--create-home", "user")
-        shutil.copy(self.tarball, self.home)
         prefix = ["unshare", "--mount", "--net", "--pid", "--fork", "sh", "-ec", ENTER, str(self.root),
                   "chroot", "--userspec=user:user", str(self.root),
                   "env", "-i", f"--chdir={HOME}", f"HOME={HOME}", f"PATH={UNPACKED}/bin:/usr/bin"]
         self.shell = self.enterContext(Shell(types.SimpleNamespace(prefix=prefix), self.home))
-        self.type(f"tar -xf muster-*.tar.gz && mv muster-*/ '{UNPACKED}'")
 
     def type(self, line):
         status, output = self.shell.run(line)
@@ -60,22 +73,46 @@ class Debian13Test(unittest.TestCase):
         wait_until(lambda: self.type(f"cat agent.log; test $(grep -c event=serving agent.log) = {times}"),
                    f"the agent has finished start number {times}")
 
-    def test_the_readmes_agent_runs_a_program(self):
-        self.log_in(TOOLS)
-        self.type(f"cd '{UNPACKED}/share/doc/muster' && mkdir var")
+    def run_the_readmes_agent(self, prefix):
+        self.type(f"cp -R '{prefix}/share/doc/muster/examples' . && mkdir var")
         readme = (SOURCES / "README.md").read_text("utf-8").replace("build/release/bin/", "")
         terminal = re.search(r"(?s)```console\n\$ muster agent --dev.*?```", readme)
         for _, command, lines in steps_of(terminal[0]):
             check_step(self, self.shell, command, lines)
 
-    def test_an_agent_with_tls_and_plugins_loads_only_glibc_from_the_machine(self):
-        self.log_in()
+    def test_the_tarball_runs_the_readmes_agent_on_debian_12(self):
+        self.log_in(TOOLS, release=12)
+        self.run_the_readmes_agent(UNPACKED)
+
+    def test_the_tarball_runs_the_readmes_agent_on_debian_13(self):
+        self.log_in(TOOLS, release=13)
+        self.run_the_readmes_agent(UNPACKED)
+
+    def test_the_package_starts_on_debian_12_although_its_libstdcxx_is_too_old(self):
+        self.install_package(12)
+        self.run_the_readmes_agent("/usr")
+
+    def test_the_package_runs_the_readmes_agent_on_debian_13(self):
+        self.install_package(13)
+        self.run_the_readmes_agent("/usr")
+
+    def test_ice_and_plugins_share_the_packages_run_time_and_other_programs_keep_the_machines(self):
+        self.install_package(12)
+        run_time = {path for path in self.libraries_of_an_agent_with_plugins() if re.search("stdc|gcc_s", path)}
+        self.assertEqual(run_time, {"/usr/lib/muster/libstdc++.so.6", "/usr/lib/muster/libgcc_s.so.1"})
+        self.assertNotIn("muster", self.type("ldd /usr/bin/apt-get"))
+
+    def libraries_of_an_agent_with_plugins(self):
         shutil.copy(BUILD / "bin/libcurrency_filter++11.so.37", self.home)
         self.type("muster tls authority ca && muster tls certificate a --server --ca ca --out tls")
         self.start_agent(f"--server --tls tls --run-programs --Ice.Plugin.Currency={HOME}/currency_filter:create "
                          "--Ice.Plugin.IceLocatorDiscovery=1 --IceLocatorDiscovery.Interface=127.0.0.1")
         self.type("muster run idle --check none -- sleep infinity")
-        loaded = set(re.findall(r"(?m) (/.*\.so[.\d]*)$", self.type("cat /proc/$!/maps")))
+        return set(re.findall(r"(?m) (/.*\.so[.\d]*)$", self.type("cat /proc/$!/maps")))
+
+    def test_an_agent_with_tls_and_plugins_loads_only_glibc_from_the_machine(self):
+        self.log_in()
+        loaded = self.libraries_of_an_agent_with_plugins()
         own = {path for path in loaded if path.startswith(HOME)}
         self.assertLessEqual({f"{UNPACKED}/lib/muster/lib{name}++11.so.37"
                               for name in ("IceSSL", "IceLocatorDiscovery", "IceGrid")}, own)
@@ -134,6 +171,7 @@ class Debian13Test(unittest.TestCase):
         copy_debian(13, self.root)
         shutil.copytree(SOURCES / "tools", self.root / "muster/tools")
         shutil.copy(SOURCES / "dev", self.root / "muster")
+        (self.root / "muster/tools/setup/toolchain.sh").write_text("need_toolchain() { true; }\n")
         in_tree(self.root, "apt-get", "update")
         write_files(self.root / "etc/apt/apt.conf.d", {"simulate": 'APT::Get::Simulate "true";\n'})
         text = re.sub("[#:].*", "", (SOURCES / "tools/packages.txt").read_text("utf-8"))
