@@ -12,11 +12,16 @@ from support.program import Program
 from support.proxies import fetch
 
 ROOT = os.environ["MUSTER_ARM_ROOT"]
+COMPILER = os.environ["MUSTER_ARM_COMPILER"]
+TARGET = f"{COMPILER}/aarch64-conda-linux-gnu"
 BUILD = Path(os.environ["MUSTER_BUILD"]) / "arm"
-QEMU = ("qemu-aarch64", "-L", "/usr/aarch64-linux-gnu", "-E", f"LD_LIBRARY_PATH={ROOT}/usr/lib/aarch64-linux-gnu")
+QEMU = ("qemu-aarch64", "-L", f"{TARGET}/sysroot",
+        "-E", f"LD_LIBRARY_PATH={TARGET}/lib:{ROOT}/usr/lib/aarch64-linux-gnu")
 GREETER, GUEST = "sample-receptionist-1", "sample-clusters-1"
 SETTINGS = {
-    "CMAKE_SYSTEM_NAME": "Linux", "CMAKE_SYSTEM_PROCESSOR": "aarch64", "CMAKE_CXX_COMPILER": "aarch64-linux-gnu-g++",
+    "CMAKE_SYSTEM_NAME": "Linux", "CMAKE_SYSTEM_PROCESSOR": "aarch64",
+    "CMAKE_CXX_COMPILER": f"{COMPILER}/bin/aarch64-conda-linux-gnu-g++", "MUSTER_GCC_MIN": "15",
+    "CMAKE_LIBRARY_ARCHITECTURE": "aarch64-linux-gnu",
     "CMAKE_CROSSCOMPILING_EMULATOR": ";".join(QEMU), "CMAKE_FIND_ROOT_PATH": ROOT,
     **{f"CMAKE_FIND_ROOT_PATH_MODE_{kind}": "ONLY" for kind in ("INCLUDE", "LIBRARY", "PACKAGE")},
     "CMAKE_CXX_FLAGS": f'-isystem "{ROOT}/usr/include/aarch64-linux-gnu"', "CMAKE_CXX_FLAGS_RELEASE": "-O1",

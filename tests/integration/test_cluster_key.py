@@ -25,7 +25,7 @@ def compile_program(source):
         program = pathlib.Path(folder, "program.cpp")
         program.write_text(source)
         result = subprocess.run(
-            [os.environ["MUSTER_CXX"], "-std=c++20", "-DICE_CPP11_MAPPING", f"-I{SOURCE}", "-fsyntax-only", program],
+            [os.environ["MUSTER_CXX"], "-std=c++23", "-DICE_CPP11_MAPPING", f"-I{SOURCE}", "-fsyntax-only", program],
             capture_output=True,
             text=True,
             check=False,

@@ -7,6 +7,7 @@ import shlex
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 
 from support.commands import run
 from support.small_project import SOURCES
@@ -57,7 +58,7 @@ class CMakeTest(unittest.TestCase):
         parent = Path(self.enterContext(tempfile.TemporaryDirectory()))
         (parent / "shop.cpp").touch()
         (parent / "CMakeLists.txt").write_text(
-            f'cmake_minimum_required(VERSION 3.25)\nproject(shop CXX)\nadd_subdirectory("{SOURCES}" muster)\n'
+            f'cmake_minimum_required(VERSION 4.4)\nproject(shop CXX)\nadd_subdirectory("{SOURCES}" muster)\n'
             "add_executable(shop shop.cpp)\ntarget_link_libraries(shop muster::actors)\n")
         self.configure("-DCMAKE_BUILD_TYPE=Release", sources=parent)
         for target in ("shop", "muster_config"):
@@ -72,7 +73,7 @@ class CMakeTest(unittest.TestCase):
         named = set(re.search(r"apt install (.*?) If ", errors)[1].split())
         installed_by_dev = set(run(SOURCES / "tools/packages", "list", "build").stdout.split())
         # Boost's names depend on the distribution, and libsystemd is optional.
-        libraries = {name for name in installed_by_dev if re.match("lib(?!boost|systemd|prometheus)|node-", name)}
+        libraries = {name for name in installed_by_dev if re.match("lib(?!boost|c6|systemd|prometheus)", name)}
         self.assertLessEqual(libraries, named)
         self.assertLessEqual({name for name in named if "boost" not in name}, installed_by_dev)
 
@@ -100,6 +101,20 @@ class CMakeTest(unittest.TestCase):
         self.configure()
         presets = json.loads((SOURCES / "CMakePresets.json").read_text("utf-8"))["configurePresets"]
         self.assertEqual([preset["name"] for preset in presets if (self.build / preset["name"]).exists()], [])
+
+    def test_an_older_compiler_gets_one_sentence(self):
+        errors = self.configure(cxxflags="-U__GNUC__ -D__GNUC__=12", status=1)
+        self.assertRegex(errors, r"^CMake Error at \S+ \(message\): Muster needs GCC 16 or later, .* is GNU 12\S*\.$")
+
+    def test_an_older_node_js_gets_one_sentence_and_a_build_without_the_console_calls_none(self):
+        programs = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (programs / "node").write_text("#!/bin/sh\necho v18.19.0\n")
+        (programs / "node").chmod(0o755)
+        self.enterContext(mock.patch.dict(os.environ, PATH=f"{programs}:{os.environ['PATH']}"))
+        self.assertRegex(self.configure(status=1), "needs Node.js 26 or later.* -DMUSTER_CONSOLE=OFF")
+        self.configure("-DMUSTER_CONSOLE=OFF")
+        self.assertEqual([line for line in self.commands("all") if re.search("npm|node_modules", line)], [])
+        self.assertEqual(run("ninja", "-C", self.build, "muster_console_files").returncode, 0)
 
     def test_another_operating_system_is_refused(self):
         self.assertIn("Linux only", self.configure("-DCMAKE_SYSTEM_NAME=FreeBSD", status=1))

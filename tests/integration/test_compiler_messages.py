@@ -9,6 +9,7 @@ import subprocess
 import tempfile
 import unittest
 
+from support.compilers import CLANG
 from support.privileges import ONE_USER, needs_prefix
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
@@ -48,7 +49,6 @@ COROUTINES = """
 using context = muster::actor_context<int>;
 struct quote { std::string article; muster::actor_ref<int> reply_to; };
 
-void temporary(context& self, muster::actor_ref<quote> to) { co_await self.ask(to, quote{"tea"}, {}); }
 void in_braces(context&, muster::awaitable<std::string> article) { quote request{co_await article}; }
 void by_reference(context&, const quote&) { co_return; }
 void captures(context& self, int number) { auto call = self.run_blocking([&] { return number; }); }
@@ -81,20 +81,20 @@ void early(muster::actor_context<flush>& self, flush) { co_return; }
 struct saver : muster::actor<int> {
   void receive(context& self, int) override { save(self, std::string(100, 'x')); }
   void save(context& self, std::string_view) { co_return; }
-  void on_stop(context& self) override { auto pause = self.sleep({}); co_await pause; }
+  void on_stop(context& self) override { co_await self.sleep({}); }
 };
 void use(muster::actor_system& system, muster::actor_ref<query> account) {
   system.spawn<saver>("saver");
   (void)system.ask<std::string>(account, [](auto) { return query{}; }, {});
 }
 """
-COMPILERS = (os.environ["MUSTER_CXX"], "clang++")
+COMPILERS = ((os.environ["MUSTER_CXX"],), CLANG)
 
 
 class CompilerMessages(unittest.TestCase):
-    def assert_errors(self, program: str, *patterns: str, compiler: str = COMPILERS[0]) -> None:
+    def assert_errors(self, program: str, *patterns: str, compiler: tuple[str, ...] = COMPILERS[0]) -> None:
         """Each pattern matches one error, and there is no other. A program has several mistakes, to save time."""
-        command = [compiler, "-std=c++20", "-DICE_CPP11_MAPPING", f"-I{SOURCE}", "-fsyntax-only"]
+        command = [*compiler, "-std=c++23", "-DICE_CPP11_MAPPING", f"-I{SOURCE}", "-fsyntax-only"]
         output = subprocess.run([*command, "-x", "c++", "-"], input=program, capture_output=True, text=True,
                                 check=False).stderr
         errors = re.findall(r" error: (.*)", output)
@@ -105,7 +105,7 @@ class CompilerMessages(unittest.TestCase):
     def test_a_reply_without_a_name_compiles_with_a_warning_even_from_system_headers(self) -> None:
         for compiler, include in itertools.product(COMPILERS, ("-I", "-isystem")):
             with self.subTest(compiler=compiler, include=include):
-                command = [compiler, "-std=c++20", "-pedantic-errors", include, str(SOURCE), "-fsyntax-only"]
+                command = [*compiler, "-std=c++23", "-pedantic-errors", include, str(SOURCE), "-fsyntax-only"]
                 run = subprocess.run([*command, "-x", "c++", "-"], input=UNNAMED_REPLIES, capture_output=True,
                                      text=True, check=False)
                 self.assertEqual(run.returncode, 0, run.stderr)
@@ -118,11 +118,15 @@ class CompilerMessages(unittest.TestCase):
     def test_an_entity_without_its_key(self) -> None:
         self.assert_errors(PLACEMENT, "an entity's constructor must take its key")
 
-    def test_temporaries_references_and_captures_in_coroutines(self) -> None:
-        version = subprocess.check_output([COMPILERS[0], "-dumpversion"], text=True)
-        only_for_12 = ["co_await takes a variable"] if int(version.split(".")[0]) <= 12 else []
-        self.assert_errors(COROUTINES, *only_for_12, "conver.*void",
-                           "must take all parameters after the context by value", "so it cannot capture")
+    def test_references_and_captures_in_coroutines(self) -> None:
+        self.assert_errors(COROUTINES, "conver.*void", "must take all parameters after the context by value",
+                           "so it cannot capture")
+
+    def test_an_older_standard_is_named_in_the_first_error(self) -> None:
+        command = [*COMPILERS[0], "-std=c++20", "-fmax-errors=1", f"-I{SOURCE}", "-E", "-o", os.devnull,
+                   SOURCE / "muster/muster.hpp"]
+        errors = subprocess.run(command, capture_output=True, text=True, check=False).stderr
+        self.assertIn("Muster needs C++23", errors.partition(" error: ")[2].partition("\n")[0])
 
     def test_each_likely_mistake_gives_one_sentence_and_no_template_error(self) -> None:
         for compiler in COMPILERS:
@@ -135,7 +139,7 @@ class CompilerMessages(unittest.TestCase):
         for compiler in COMPILERS:
             with self.subTest(compiler=compiler):
                 # g++ finds the coroutine `on_stop` only when it generates code.
-                command = [compiler, "-std=c++20", "-isystem", str(SOURCE), "-S", "-o", os.devnull, "-x", "c++", "-"]
+                command = [*compiler, "-std=c++23", "-isystem", str(SOURCE), "-S", "-o", os.devnull, "-x", "c++", "-"]
                 run = subprocess.run(command, input=LIKELY_WARNINGS, capture_output=True, text=True, check=False)
                 self.assertEqual(run.returncode, 0, run.stderr)
                 warnings = re.findall(r" warning: (.*)", run.stderr)
@@ -148,16 +152,16 @@ class CompilerMessages(unittest.TestCase):
     def test_fetch_content_names_all_missing_libraries_in_one_message(self) -> None:
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         (folder / "CMakeLists.txt").write_text(
-            "cmake_minimum_required(VERSION 3.25)\nproject(shop LANGUAGES CXX)\ninclude(FetchContent)\n"
+            "cmake_minimum_required(VERSION 4.4)\nproject(shop LANGUAGES CXX)\ninclude(FetchContent)\n"
             f'FetchContent_Declare(muster SOURCE_DIR "{SOURCE}")\nFetchContent_MakeAvailable(muster)\n')
-        # In a mount namespace of its own, the machine has none of the three libraries.
-        hidden = ("/usr/include/boost", "/usr/include/fmt", "/usr/include/tl", "/usr/lib/*/cmake", "/usr/share/cmake")
+        # In a mount namespace of its own, the machine has neither of the two libraries.
+        hidden = ("/usr/include/boost", "/usr/include/fmt", "/usr/lib/*/cmake", "/usr/share/cmake")
         mounts = "".join(f"mount -t tmpfs none {path} && " for pattern in hidden for path in glob.glob(pattern))
         script = mounts + "env -u Boost_ROOT -u CPLUS_INCLUDE_PATH cmake -S . -B build -G Ninja"
         run = subprocess.run([*ONE_USER, "--mount", "sh", "-c", script], cwd=folder,
                              capture_output=True, text=True, check=False)
         self.assertEqual(re.findall("CMake (Error|Warning)", run.stderr), ["Error"], run.stderr)
-        self.assertRegex(run.stderr, r"apt install libboost(1\.81)?-dev libfmt-dev libexpected-dev\n")
+        self.assertRegex(run.stderr, r"apt install libboost(1\.81)?-dev libfmt-dev\n")
 
     def test_cmake_names_another_version_of_ice_and_can_still_configure_the_library(self) -> None:
         for version, header in (("3.6.5", "IceUtil/Config.h"), ("3.8.0", "Ice/Config.h")):

@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import tempfile
@@ -68,6 +69,26 @@ class SetupTest(unittest.TestCase):
                               ["libboost1.81-dev.txt", "libboost-json1.81-dev.txt"])
         self.assertEqual(self.shell("./dev setup build").stderr, "All packages are installed for: build\n")
 
+    def test_an_older_tool_gets_one_sentence_before_anything_is_installed(self):
+        self.offer("libfmt-dev")
+        self.environment.pop("CXX", None)
+        for program, output, sentence in (
+                ("c++", "12.2.0", "GCC 16 or later, but c++ is version 12.2.0"),
+                ("c++", "clang version 19.1.7", "clang 22 or later, but c++ is version 19.1.7"),
+                ("cmake", "cmake version 3.25.1", "CMake 4.4 or later, but cmake is version 3.25.1"),
+                ("node", "v18.19.0", "Node.js 26 or later, but node is version 18.19.0"),
+                ("node", "", "Node.js 26 or later, but node was not found")):
+            tool = self.write(f"bin/{program}", f"#!/bin/sh\necho {output}\n")
+            tool.chmod(0o755)
+            result = self.set_up("libfmt-dev", installed="other")
+            self.assertEqual((result.returncode, self.actions()), (1, []))
+            self.assertRegex(result.stderr, f"^dev: Muster needs {re.escape(sentence)}; .*\n$")
+            tool.unlink()
+
+    def test_cmake_4_10_is_not_older_than_4_4(self):
+        self.write("bin/cmake", "#!/bin/sh\necho cmake version 4.10.0\n").chmod(0o755)
+        self.assertEqual(self.set_up("", installed="other").returncode, 0)
+
     def test_a_later_boost_is_accepted(self):
         for version in ("1.74", "1.88", "1.92"):
             self.offer(f"libboost{version}-dev")
@@ -86,10 +107,10 @@ class SetupTest(unittest.TestCase):
         self.assertEqual(self.shell("./dev setup build").stderr, "All packages are installed for: build\n")
 
     def test_without_ice_3_7_it_names_the_alternatives_before_it_installs_anything(self):
-        self.offer("cmake")
+        self.offer("ccache")
         self.offer("libzeroc-ice-dev", version="3.8.3")
         for installed in ("libzeroc-ice-dev", "other"):
-            result = self.set_up("cmake\nlibzeroc-ice-dev", installed, "3.8.3")
+            result = self.set_up("ccache\nlibzeroc-ice-dev", installed, "3.8.3")
             self.assertEqual((result.returncode, self.actions()), (1, []))
             self.assertRegex(result.stderr, "tarball.*only the library")
 

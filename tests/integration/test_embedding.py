@@ -33,7 +33,7 @@ int main() {
 }
 """
 
-PROJECT = """cmake_minimum_required(VERSION 3.25)
+PROJECT = """cmake_minimum_required(VERSION 4.4)
 project(shop CXX)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 {}
@@ -41,7 +41,7 @@ file(WRITE shop.cpp "")
 add_executable(shop shop.cpp)
 target_link_libraries(shop muster::actors)
 """
-OWN_TARGETS = """foreach(name fmt::fmt Boost::headers Boost::pfr tl::expected)
+OWN_TARGETS = """foreach(name fmt::fmt Boost::headers Boost::pfr)
   string(REPLACE "::" "_" own ${name})
   add_library(${own} INTERFACE)
   add_library(${name} ALIAS ${own})
@@ -71,14 +71,8 @@ class EmbeddingTest(InstalledTest):
 
     def test_the_targets_of_a_parent_project_are_not_called_missing(self):
         command = self.compile_command("parent", OWN_TARGETS)
-        for name in ("fmt_fmt", "Boost_headers", "Boost_pfr", "tl_expected"):
+        for name in ("fmt_fmt", "Boost_headers", "Boost_pfr"):
             self.assertIn(f"-DOWN_{name}", command)
-
-    def test_the_package_does_not_forget_a_dependency_with_a_prefix_of_its_own(self):
-        self.write("expected/include/tl/expected.hpp", "")
-        command = self.compile_command("user", "find_package(muster REQUIRED)",
-                                       '-DCMAKE_PREFIX_PATH="$PWD/prefix;$PWD/expected"')
-        self.assertIn(f"{self.folder}/expected/include", command)
 
 
 if __name__ == "__main__":

@@ -72,7 +72,7 @@ int main() {
   fmt::print("{}", muster::cluster::try_join(system, {.arbiter = {.kind = "etcd"}}).error().message);
 }
 """
-ARBITER_USER_BUILD = """cmake_minimum_required(VERSION 3.25)
+ARBITER_USER_BUILD = """cmake_minimum_required(VERSION 4.4)
 project(user CXX)
 find_package(muster REQUIRED COMPONENTS arbiter)
 find_package(PkgConfig REQUIRED)
@@ -108,7 +108,7 @@ class InstallTest(unittest.TestCase):
         cls.headers = os.path.join(cls.prefix, "include", "muster")
 
     def compile(self, text):
-        result = subprocess.run([os.environ["MUSTER_CXX"], "-std=c++20", "-fsyntax-only", "-x", "c++", "-I",
+        result = subprocess.run([os.environ["MUSTER_CXX"], "-std=c++23", "-fsyntax-only", "-x", "c++", "-I",
                                  os.path.dirname(self.headers), "-"], input=text, capture_output=True, text=True,
                                 timeout=600, check=False)
         self.assertEqual(result.returncode, 0, text + result.stderr[:4000])
@@ -188,7 +188,7 @@ class InstallTest(unittest.TestCase):
         for name, text in sources.items():
             with open(os.path.join(folder, name), "w", encoding="utf-8") as file:
                 file.write(text)
-        line = ("$MUSTER_CXX -std=c++20 -shared -fPIC plugin.cpp -o libplugin.so -Wl,--no-undefined "
+        line = ("$MUSTER_CXX -std=c++23 -shared -fPIC plugin.cpp -o libplugin.so -Wl,--no-undefined "
                 "$(pkg-config --cflags --libs --static muster-actors) && "
                 "$MUSTER_CXX main.cpp ./libplugin.so && ./a.out")
         result = subprocess.run(line, shell=True, cwd=folder, capture_output=True, text=True,

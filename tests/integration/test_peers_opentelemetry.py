@@ -3,6 +3,7 @@
 import re
 import unittest
 
+from support.compilers import CLANG_LIBRARY
 from support.installed import CFLAGS, LIBS, InstalledTest
 
 EXAMPLE = '"$SOURCES/examples/opentelemetry/orders.cpp"'
@@ -24,7 +25,8 @@ class OpenTelemetryTest(InstalledTest):
 
     def test_the_recipe_passes_the_linter(self):
         """./dev check cannot compile it, because Debian 12 has no OpenTelemetry."""
-        self.assertEqual(self.shell(f"clang-tidy-22 --quiet --header-filter=bridge.hpp {EXAMPLE} -- {FLAGS}"), "")
+        linter = "clang-tidy-22 --quiet --header-filter=bridge.hpp"
+        self.assertEqual(self.shell(f"{linter} {EXAMPLE} -- {FLAGS} {CLANG_LIBRARY}"), "")
 
 
 if __name__ == "__main__":

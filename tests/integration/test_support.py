@@ -49,7 +49,7 @@ class SanitizedTest(unittest.TestCase):
     def test_sanitized_hpp_detects_the_thread_sanitizer_with_the_compiler_of_this_build(self):
         header = pathlib.Path(__file__).resolve().parents[1] / "support" / "sanitized.hpp"
         result = subprocess.run(
-            [os.environ["MUSTER_CXX"], "-std=c++20", "-fsanitize=thread", "-fsyntax-only", "-x", "c++", "-"],
+            [os.environ["MUSTER_CXX"], "-std=c++23", "-fsanitize=thread", "-fsyntax-only", "-x", "c++", "-"],
             input=f'#include "{header}"\nstatic_assert(muster::tests::threads_sanitized);\n',
             capture_output=True, text=True, timeout=WAIT_MAX_S, check=False)
         self.assertEqual(result.returncode, 0, result.stderr)

@@ -7,6 +7,8 @@ import tempfile
 import unittest
 from pathlib import Path
 
+from support.compilers import CLANG
+
 SOURCES = Path(__file__).resolve().parents[2]
 
 PRELUDE = r"""
@@ -113,10 +115,10 @@ class UserProgramsTest(unittest.TestCase):
         self.assertEqual(result.returncode, status, result.stderr[:6000])
         return result
 
-    def build(self, source, *flags, compiler=os.environ["MUSTER_CXX"], status=0):
+    def build(self, source, *flags, compiler=(os.environ["MUSTER_CXX"],), status=0):
         """Returns the compiler's messages."""
         (self.folder / "main.cpp").write_text(source)
-        return self.run_command(compiler, "main.cpp", "-o", "main", *self.flags, *flags, status=status).stderr
+        return self.run_command(*compiler, "main.cpp", "-o", "main", *self.flags, *flags, status=status).stderr
 
     def test_json_and_protobuf_arrive_equal_with_the_codecs_of_the_guide(self):
         guide = (SOURCES / "docs/guide/clusters.md").read_text("utf-8")
@@ -133,14 +135,13 @@ class UserProgramsTest(unittest.TestCase):
         self.assertRegex(self.run_command("./main").stdout, f"^{local}{NEEDS_CODEC}{local}{NEEDS_CODEC}{local}$")
 
     def test_a_program_keeps_its_own_operators_and_formatters(self):
-        self.build(PRELUDE + OWN_PRINTING, "-fsyntax-only", compiler="clang++")
+        self.build(PRELUDE + OWN_PRINTING, "-fsyntax-only", compiler=CLANG)
         self.build(PRELUDE + OWN_PRINTING)
         self.assertEqual(self.run_command("./main").stdout, "error ref key reason 1 2")
 
     def test_a_flag_that_the_library_lacks_is_named_with_its_remedy(self):
         self.build(EMPTY_PROGRAM, "-Werror", "-fsanitize=thread", "-D_GLIBCXX_DEBUG")
-        # The ThreadSanitizer of g++ 12 does not start with the randomised addresses of newer kernels.
-        warnings = self.run_command("setarch", "-R", "./main").stderr
+        warnings = self.run_command("./main").stderr
         self.assertRegex(warnings, "^.*-fsanitize=thread.*FetchContent.*\n.*-D_GLIBCXX_DEBUG.*FetchContent.*\n$")
         self.assertIn("FetchContent", self.build(EMPTY_PROGRAM, "-D_GLIBCXX_USE_CXX11_ABI=0", status=1))
 

@@ -14,7 +14,7 @@ from support.program import Program
 SOURCES = Path(__file__).resolve().parents[2]
 ICE_FILES = ("/usr/include/Ice*", "/usr/share/ice", "/usr/bin/slice2cpp", "/usr/lib/*/libIce*")
 
-PROJECT = """cmake_minimum_required(VERSION 3.25)
+PROJECT = """cmake_minimum_required(VERSION 4.4)
 project(chat LANGUAGES CXX)
 if(MUSTER_SOURCES)
   include(FetchContent)

@@ -16,15 +16,15 @@ TXT
 
 write_coverage_report() {
   local program options=(-instr-profile=build/coverage/merged.profdata build/coverage/bin/muster)
-  llvm-profdata merge -sparse build/coverage/profiles/*.profraw -o build/coverage/merged.profdata || return
+  llvm-profdata-22 merge -sparse build/coverage/profiles/*.profraw -o build/coverage/merged.profdata || return
   for program in build/coverage/tests/*_test build/coverage/bin/{muster-sim,test_member,test_arbiter}; do
     options+=("-object=$program")
   done
   # The product is muster/ and apps/, without their tests.
   options+=('-ignore-filename-regex=\.test\.[ch]pp$' "$PWD/muster" "$PWD/apps")
   rm -rf build/coverage/html
-  llvm-cov export -summary-only "${options[@]}" >build/coverage/summary.json &&
-    llvm-cov show -format=html -show-instantiations=false -output-dir=build/coverage/html "${options[@]}"
+  llvm-cov-22 export -summary-only "${options[@]}" >build/coverage/summary.json &&
+    llvm-cov-22 show -format=html -show-instantiations=false -output-dir=build/coverage/html "${options[@]}"
 }
 
 run_tests_for_coverage() { # run_tests_for_coverage FILTER

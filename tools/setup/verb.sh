@@ -5,8 +5,10 @@ help_setup() {
 ./dev setup [GROUP...]
 
 Installs the missing packages of tools/packages.txt with apt. That file names the groups; the default is all but
-package-test, arm, model, npm and docs. Uses sudo when you are not root. It is safe to repeat. The other verbs call it
+package-test, released, arm, model and docs. Uses sudo when you are not root. It is safe to repeat. The other verbs call it
 with the groups that they need.
+
+It does not install GCC 16, CMake 4.4 or Node.js 26. If one of them is missing or older, it stops and installs nothing.
 
 It never removes a package. If an older Boost or a newer Ice is in the way, it unpacks Muster's version in build/boost or
 build/ice instead. For any other conflict it names the packages and stops.
@@ -113,6 +115,7 @@ check_without_apt() { # check_without_apt GROUP...
 }
 
 setup() { # setup GROUP...
+  need_toolchain "$@"
   if has_apt; then
     with_lock setup install_missing "$@"
     use_own_libraries
@@ -185,10 +188,11 @@ need_opentelemetry() {
     micromamba create -y -p "$MUSTER_OPENTELEMETRY" -c conda-forge libopentelemetry-cpp=1.27
 }
 
-need_newest_toolchain() {
+# These libraries need conda-forge's own build of GCC, which links against their version of glibc.
+need_newest_libraries() {
   [ ! -x build/newest/bin/g++ ] || return 0
   command -v micromamba >/dev/null || die "the preset library needs micromamba"
-  run_logged "Installing the newest compiler and libraries from conda-forge" build/log/newest.log \
+  run_logged "Installing the newest libraries from conda-forge" build/log/newest.log \
     micromamba create -y -p "$PWD/build/newest" -c conda-forge \
-    gxx fmt libboost-devel cpp-expected openssl gtest gmock rapidcheck
+    gxx fmt libboost-devel openssl gtest gmock rapidcheck
 }

@@ -1,10 +1,10 @@
 # "./dev test plain-cmake": the standard CMake workflow with Make, in an environment that is unlike ours. It imitates
 # Ubuntu 24.04 in a company's container. ./dev sources this file.
 
-# Prints the path of a compiler: conda-forge's g++ 13, with Ubuntu's default flags and this machine's libraries.
-write_ubuntu_compiler() { # write_ubuntu_compiler TOOLCHAIN
-  local compiler=$1/bin/ubuntu-g++ multiarch
-  multiarch=$(g++ -print-multiarch)
+# Prints the path of a compiler: this machine's g++, with Ubuntu's default flags.
+write_ubuntu_compiler() {
+  local compiler=${XDG_CACHE_HOME:-$HOME/.cache}/muster/ubuntu-g++
+  mkdir -p "${compiler%/*}"
   cat >"$compiler.new" <<TXT
 #!/bin/bash
 for argument; do
@@ -14,8 +14,7 @@ for argument; do
   esac
 done
 [[ \$* != *_FORTIFY_SOURCE* ]] || fortify=
-exec "\${0%/*}/g++" --sysroot=/ -B/usr/lib/$multiarch -idirafter /usr/include/$multiarch -L/usr/lib/$multiarch \\
-  -Wl,-rpath-link,/usr/lib/$multiarch,--as-needed,-z,relro,-z,now \$fortify -fstack-protector-strong \\
+exec g++ -Wl,--as-needed,-z,relro,-z,now \$fortify -fstack-protector-strong \\
   -fstack-clash-protection -fcf-protection -Wformat -Wformat-security "\$@"
 TXT
   install --compare "$compiler.new" "$compiler" # ccache takes a newer file for another compiler
@@ -23,28 +22,20 @@ TXT
 }
 
 test_plain_cmake() { # test_plain_cmake [--no-skips]
-  local toolchain=${XDG_CACHE_HOME:-$HOME/.cache}/muster/gcc-13 log=build/log/plain-cmake copy foreign
+  local log=build/log/plain-cmake copy foreign
   setup build test
-  if [ ! -x "$toolchain/bin/g++" ]; then
-    command -v micromamba >/dev/null || die "plain-cmake needs micromamba"
-    run_logged "Installing g++ 13 from conda-forge" $log-setup.log micromamba create -y -p "$toolchain" -c conda-forge gxx=13
-  fi
 
   scratch=$(mktemp -d) # not local, because the trap runs later
   trap 'rm -rf "$scratch"' EXIT
   copy="$scratch/my projects/muster"
-  mkdir -p "$copy" "$scratch/lib"
+  mkdir -p "$copy"
   tar -c --exclude={./.git,./build,./var,node_modules} . | tar -x -C "$copy"
-  # Servers that run as other users need the compiler's run-time library too. Debian's IceBox must preload it,
-  # because its RPATH names the system's.
-  chmod 755 "$scratch"
-  cp -L "$toolchain"/lib/{libstdc++.so.6,libgcc_s.so.1} "$scratch/lib"
+  chmod 755 "$scratch" # some servers run as other users
 
   local -x DEB_CXXFLAGS_STRIP=-g # debug information would only make the build slower
   foreign=(ending_with_dev env -C "$copy" -u CMAKE_GENERATOR
-    "CXX=$(write_ubuntu_compiler "$toolchain")" "LD_PRELOAD=$scratch/lib/libstdc++.so.6"
-    "CXXFLAGS=$(env -C "$copy" dpkg-buildflags --get CXXFLAGS)"
-    "LDFLAGS=$(dpkg-buildflags --get LDFLAGS) -Wl,-rpath,$scratch/lib"
+    "CXX=$(write_ubuntu_compiler)" "CXXFLAGS=$(env -C "$copy" dpkg-buildflags --get CXXFLAGS)"
+    "LDFLAGS=$(dpkg-buildflags --get LDFLAGS)"
     {http_proxy,https_proxy,all_proxy,HTTP_PROXY,HTTPS_PROXY,CONSUL_HTTP_ADDR,MUSTER_ADDR}"=http://127.0.0.1:9"
     no_proxy= NO_PROXY= CONSUL_HTTP_TOKEN=other ICE_CONFIG=/nonexistent/client.conf TZ=Asia/Kolkata)
   # These are the capabilities of root in a default Docker container.

@@ -14,7 +14,7 @@ that was left out.
   receptionist     builds and runs only the tests that docs/guide/receptionist.md names. They need neither Ice nor the grid
   replication      likewise for docs/guide/replication.md
   plain-cmake      builds, tests and installs a copy with plain CMake and Make, in an imitation of Ubuntu 24.04 in a
-                   company's container. It needs micromamba
+                   company's container
   GROUP            runs only these groups of long tests, which are otherwise left out:
                      seeds         several hundred more seeds of each simulation, and the tests that inject bugs into them
                      upgrades      users' programs of earlier releases, and this build beside the released muster. That
@@ -22,13 +22,13 @@ that was left out.
                      peers         Consul, Traefik, Prometheus, Kubernetes and OpenTelemetry from conda-forge, by micromamba;
                                    and Ice 3.8 from Debian unstable
                      subprojects   the library as a part of another project, and built without Ice
-                     arm           the library, cross-compiled for aarch64, under qemu-user
-                     packages      the Debian packages; and, for root, the tarball on Debian 13 and the units under systemd
+                     arm           the library, cross-compiled for aarch64, under qemu-user. It needs micromamba
+                     packages      the Debian packages; and, for root, their use on Debian 12 and 13 and under systemd
   --all            adds all groups but peers, and two builds: asan (address and undefined behaviour sanitizers) runs most
                    tests, and tsan (thread sanitizer) those that start threads without Ice's run time.
                    ".ci/run --all" runs the same tests in stages, and resumes after an interruption
   --peers          adds the group peers. With --all it also adds the build library: muster::actors alone, with
-                   conda-forge's newest g++, fmt and Boost
+                   conda-forge's newest fmt, Boost and OpenSSL
   --added          with --all, runs only what --all and --peers add
   --filter REGEX   builds and runs only the tests whose name matches, such as 'catalog\.', 'integration\.upgrade' or
                    'asan:.*promotion'. With asan, tsan and library the names are those of whole suites, because a suite's tests
@@ -48,7 +48,7 @@ declare -A tests_of=(
   [peers]='integration\.peers'
   [subprojects]='integration\.(subproject|without_ice)$'
   [arm]='integration\.arm$'
-  [packages]='integration\.(packages|debian_13|systemd)$'
+  [packages]='integration\.(packages|bare_debian|systemd)$'
 )
 tests_with_released='integration\.(upgrade|systemd$)'
 
@@ -132,7 +132,7 @@ test_selection() { # test_selection EXCLUDED_REGEX ARGUMENT...
   need_test_servers
   [ -z "$peers" ] || need_ice_38
   [[ ${presets[*]} != *san* ]] || setup clang
-  [[ ${presets[*]} != *library* ]] || need_newest_toolchain
+  [[ ${presets[*]} != *library* ]] || need_newest_libraries
   for preset in "${presets[@]}"; do
     configure "$preset"
     compile_tests "$preset" "$filter"
@@ -147,7 +147,7 @@ run_selected_tests() {
   for preset in "${presets[@]}"; do echo "subdirs(\"$PWD/build/$preset\")"; done >build/test/CTestTestfile.cmake
   local selected
   selected=$(ctest --test-dir build/test -N "${selection[@]}")
-  ! grep -qE "${tests_of[packages]}" <<<"$selected" || setup package package-test
+  ! grep -qE "${tests_of[packages]}" <<<"$selected" || setup package-test
   ! grep -qE "${tests_of[arm]}" <<<"$selected" || need_arm
   [[ $selected != *peers_opentelemetry* ]] || need_opentelemetry
   ! grep -qE "$tests_with_released" <<<"$selected" || need_released_programs

@@ -3,6 +3,10 @@
 Paths start at the node's data directory, `${node.data}`, so a descriptor need not name the test's temporary directory.
 """
 
+import functools
+import os
+import re
+import subprocess
 from collections.abc import Mapping, Sequence
 from typing import Any
 
@@ -78,9 +82,17 @@ def service(name: str, properties: Properties | None = None, **fields: Any) -> I
     return IceGrid.ServiceInstanceDescriptor(descriptor=descriptor)
 
 
+@functools.cache
+def _standard_library() -> str:
+    """The libstdc++ that the test service was built for. Debian's IceBox would load the system's, which is older."""
+    service_library = os.path.join(os.environ["MUSTER_CLIENTS"], "libtest_service++11.so")
+    return re.search(r"libstdc\S+ => (.*) \(", subprocess.check_output(["ldd", service_library], text=True))[1]
+
+
 def icebox(name: str, services: Sequence[IceGrid.ServiceInstanceDescriptor], properties: Properties | None = None,
            **fields: Any) -> IceGrid.IceBoxDescriptor:
-    defaults = {"id": name, "exe": "icebox++11", "activation": "on-demand", "adapters": [], "services": list(services)}
+    defaults = {"id": name, "exe": "icebox++11", "activation": "on-demand", "adapters": [], "services": list(services),
+                "envs": [f"LD_PRELOAD={_standard_library()}"]}
     return IceGrid.IceBoxDescriptor(**_with_properties(properties, {**defaults, **fields}))
 
 

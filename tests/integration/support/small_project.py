@@ -16,7 +16,7 @@ def write_small_project(directory, commands):
     (root / "tests").mkdir()
     (root / "tests/default.txt").write_text("receptionist\nintegration.sample\n")
     (root / "CMakeLists.txt").write_text(
-        "cmake_minimum_required(VERSION 3.25)\nproject(small NONE)\nenable_testing()\n"
+        "cmake_minimum_required(VERSION 4.4)\nproject(small NONE)\nenable_testing()\n"
         f"file(TOUCH ${{PROJECT_BINARY_DIR}}/test-targets.tsv)\nadd_custom_target(receptionist_test)\n"
         f"add_custom_target(actor_test)\n{commands}\n")
     return str(root / "dev")
