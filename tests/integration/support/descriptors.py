@@ -83,16 +83,17 @@ def service(name: str, properties: Properties | None = None, **fields: Any) -> I
 
 
 @functools.cache
-def _standard_library() -> str:
-    """The libstdc++ that the test service was built for. Debian's IceBox would load the system's, which is older."""
+def _cxx_run_time() -> str:
+    """The run time that the test service was built for. Debian's IceBox would load the system's, which is older."""
     service_library = os.path.join(os.environ["MUSTER_CLIENTS"], "libtest_service++11.so")
-    return re.search(r"libstdc\S+ => (.*) \(", subprocess.check_output(["ldd", service_library], text=True))[1]
+    loaded = subprocess.check_output(["ldd", service_library], text=True)
+    return ":".join(re.findall(r"lib(?:stdc|gcc_s)\S+ => (.*) \(", loaded))
 
 
 def icebox(name: str, services: Sequence[IceGrid.ServiceInstanceDescriptor], properties: Properties | None = None,
            **fields: Any) -> IceGrid.IceBoxDescriptor:
     defaults = {"id": name, "exe": "icebox++11", "activation": "on-demand", "adapters": [], "services": list(services),
-                "envs": [f"LD_PRELOAD={_standard_library()}"]}
+                "envs": [f"LD_PRELOAD={_cxx_run_time()}"]}
     return IceGrid.IceBoxDescriptor(**_with_properties(properties, {**defaults, **fields}))
 
 
