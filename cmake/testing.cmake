@@ -21,6 +21,10 @@ endif()
 # Most test code runs once, so optimising it costs more time than it saves. The libraries under test stay optimised.
 # glibc warns of fortification without optimisation.
 set(MUSTER_TEST_OPTIONS "$<$<NOT:$<CONFIG:Debug>>:SHELL:-O0 -U_FORTIFY_SOURCE>")
+# RapidCheck uses std::aligned_storage, which C++23 deprecates. Clang warns of that although it is in a system header.
+if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
+  list(APPEND MUSTER_TEST_OPTIONS -Wno-deprecated-declarations)
+endif()
 
 # Without MUSTER_ALL_TESTS, ctest lists only the default tests, and the target "all" builds only what those need.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS tests/default.txt)

@@ -110,8 +110,10 @@ class CompilerMessages(unittest.TestCase):
                                      text=True, check=False)
                 self.assertEqual(run.returncode, 0, run.stderr)
                 warnings = re.findall(r" warning: (.*)", run.stderr)
-                self.assertEqual(len(warnings), 2, run.stderr)
-                for reply in ("receipt", "invoice"):
+                # GCC warns only once for each line of a header, so it names the second type after the first is fixed.
+                replies = ("receipt", "invoice") if compiler == CLANG else ("receipt",)
+                self.assertEqual(len(warnings), len(replies), run.stderr)
+                for reply in replies:
                     pattern = f"{reply}.* is deprecated: .*give that type a message_name.*-Wdeprecated-declarations"
                     self.assertRegex("\n".join(warnings), pattern)
 

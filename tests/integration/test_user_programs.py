@@ -128,9 +128,13 @@ class UserProgramsTest(unittest.TestCase):
         self.assertEqual(self.run_command("./main").stdout, "".join(f"{value}\n" * 2 for value in values))
 
     def test_json_without_a_codec_warns_works_locally_and_does_not_crash_its_sender(self):
-        messages = self.build(PRELUDE + WITHOUT_CODECS, "-std=gnu++20", "-isystem", "include")
-        for name in ("basic_json", "__int128"):
-            self.assertRegex(messages, f"warning: .*{name}.*template <> struct muster::codec")
+        # GCC warns only once for each line of a header, so it names one type at a time.
+        for compiler, flags, names in ((CLANG, ["-fsyntax-only"], ("basic_json", "__int128")),
+                                       ((os.environ["MUSTER_CXX"],), [], ("(basic_json|__int128)",))):
+            messages = self.build(PRELUDE + WITHOUT_CODECS, "-std=gnu++23", "-isystem", "include", *flags,
+                                  compiler=compiler)
+            for name in names:
+                self.assertRegex(messages, f"warning: .*{name}.*template <> struct muster::codec")
         local = re.escape('{"a":1}\n')
         self.assertRegex(self.run_command("./main").stdout, f"^{local}{NEEDS_CODEC}{local}{NEEDS_CODEC}{local}$")
 

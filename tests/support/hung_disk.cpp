@@ -33,6 +33,10 @@ extern "C" int stat(const char* file, struct stat* buf) noexcept {
   return ::fstatat(AT_FDCWD, file, buf, 0);
 }
 
+// A libstdc++ that was built for a glibc before 2.33 calls this function instead.
+// NOLINTNEXTLINE(readability-identifier-naming)
+extern "C" int __xstat(int /*version*/, const char* file, struct stat* buf) noexcept { return stat(file, buf); }
+
 extern "C" int getpwnam_r(const char* name, passwd* resultbuf, char* buffer, size_t buflen, passwd** result) {
   wait_for_trigger("HUNG_USERS_TRIGGER");
   return reinterpret_cast<decltype(&getpwnam_r)>(::dlsym(RTLD_NEXT, "getpwnam_r"))(name, resultbuf, buffer, buflen,

@@ -13,13 +13,13 @@ need_tool() {
 need_node() { need_tool Node.js 26 node --version; }
 
 need_toolchain() { # need_toolchain GROUP...
-  local compiler
+  local cxx
   [[ " $* " == *" library "* || " $* " == *" build "* ]] || return 0
-  read -r -a compiler <<<"${CXX:-c++}"
-  if [[ $("${compiler[@]}" --version 2>/dev/null) == *clang* ]]; then
-    need_tool clang 22 "${compiler[@]}" -dumpversion
+  read -r -a cxx <<<"${CXX:-c++}"
+  if [[ $("${cxx[@]}" --version 2>/dev/null) == *clang* ]]; then
+    need_tool clang 22 "${cxx[@]}" -dumpversion
   else
-    need_tool GCC 16 "${compiler[@]}" -dumpfullversion
+    need_tool GCC 16 "${cxx[@]}" -dumpfullversion
   fi
   need_tool CMake 4.4 cmake --version
   [[ " $* " != *" build "* ]] || need_node

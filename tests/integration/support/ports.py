@@ -10,7 +10,7 @@ import socket
 _FIRST_PORT, _END_PORT = 10100, 20000
 # The data in tests/released has these ports. A replica or node that starts from it connects to them, and would take
 # another test's replica for one of its own grid. Write the data of a new release with ports below _FIRST_PORT.
-_STORED_PORTS = {*range(14060, 14100), 15939, 17317}
+_STORED_PORTS = {*range(14060, 14100), 15307, 15454, 15939, 17317, 18212}
 _reservations = contextlib.ExitStack()
 atexit.register(_reservations.close)
 
