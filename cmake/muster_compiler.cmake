@@ -12,8 +12,8 @@ function(muster_check_compiler refusal)
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL gcc_min)
     set(is_usable TRUE)
   elseif(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 22)
-    try_compile(is_usable NO_CACHE SOURCE_FROM_CONTENT library.cpp
-        "#include <version>\nstatic_assert(_GLIBCXX_RELEASE >= ${gcc_min});\nint main() {}\n")
+    try_compile(is_usable SOURCE_FROM_CONTENT library.cpp
+        "#include <version>\nstatic_assert(_GLIBCXX_RELEASE >= ${gcc_min});\nint main() {}\n" NO_CACHE)
     string(APPEND found " with another standard library (see its option --gcc-install-dir)")
   endif()
   set(${refusal} "" PARENT_SCOPE)

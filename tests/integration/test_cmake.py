@@ -10,6 +10,7 @@ from pathlib import Path
 from unittest import mock
 
 from support.commands import run
+from support.compilers import CLANG_LIBRARY
 from support.small_project import SOURCES
 
 DEFAULT_TESTS = re.findall(r"(?m)^[a-z].*", (SOURCES / "tests/default.txt").read_text("utf-8"))
@@ -105,6 +106,10 @@ class CMakeTest(unittest.TestCase):
     def test_an_older_compiler_gets_one_sentence(self):
         errors = self.configure(cxxflags="-U__GNUC__ -D__GNUC__=12", status=1)
         self.assertRegex(errors, r"^CMake Error at \S+ \(message\): Muster needs GCC 16 or later, .* is GNU 12\S*\.$")
+
+    def test_clang_is_accepted_with_the_standard_library_of_gcc(self):
+        self.configure(f"-DCMAKE_TOOLCHAIN_FILE={SOURCES}/cmake/clang_toolchain.cmake", "-DBUILD_TESTING=OFF")
+        self.assertEqual(self.compiler_flags("muster_base", "--gcc-install-dir"), [CLANG_LIBRARY])
 
     def test_an_older_node_js_gets_one_sentence_and_a_build_without_the_console_calls_none(self):
         programs = Path(self.enterContext(tempfile.TemporaryDirectory()))

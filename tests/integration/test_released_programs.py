@@ -17,7 +17,7 @@ RELEASED = SOURCES / "tests/released"
 # The pages of the manual may move, although the list of 0.4.0 has them.
 MANUAL = "share/doc/muster/docs/"
 
-PROJECT = """cmake_minimum_required(VERSION 4.4)
+PROJECT = """cmake_minimum_required(VERSION 3.25)
 project(users LANGUAGES CXX)
 function(check_targets release)
   file(STRINGS ${RELEASED}/${release}/targets.txt targets)

@@ -5,8 +5,8 @@ help_setup() {
 ./dev setup [GROUP...]
 
 Installs the missing packages of tools/packages.txt with apt. That file names the groups; the default is all but
-package-test, released, arm, model and docs. Uses sudo when you are not root. It is safe to repeat. The other verbs call it
-with the groups that they need.
+package-test, released, arm, model and docs. Uses sudo when you are not root. It is safe to repeat. The other verbs
+call it with the groups that they need.
 
 It does not install GCC 16, CMake 4.4 or Node.js 26. If one of them is missing or older, it stops and installs nothing.
 
