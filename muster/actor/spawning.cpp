@@ -37,16 +37,9 @@ std::string generated_path(const spawn_location& location, actor_incarnation inc
   return numbered_path(parent_path_of(location), prefix += '$', incarnation.value());
 }
 
-}  // namespace
-
-spawn_location location_of_children(cell& parent) {
-  return {.kernel = parent.shared_kernel()->share(), .parent = &parent, .tree_level = cell::level::child};
-}
-
-result<cell::init_args> prepare_spawn(const spawn_location& location, const spawn_options& options,
-                                      std::string_view actor_type, bool can_restart) {
+result<void> check_options(const spawn_options& options, cell::level tree_level, bool can_restart) {
   if (!options.name.empty()) {
-    if (const auto valid = check_actor_name(options.name, location.tree_level); !valid) return fail(valid.error());
+    if (const auto valid = check_actor_name(options.name, tree_level); !valid) return fail(valid.error());
   }
   if (options.on_failure.on_failure == supervision::action::restart && !can_restart) {
     return fail(errc::invalid_argument,
@@ -74,20 +67,34 @@ result<cell::init_args> prepare_spawn(const spawn_location& location, const spaw
     return fail(errc::invalid_argument, "cannot spawn the actor '{}': spawn_options::coroutines_max must be at least 1",
                 options.name);
   }
-  number_source& numbers = location.kernel->numbers();
-  const std::uint64_t own_number = numbers.next_of_this_thread();
-  const actor_incarnation incarnation{own_number != 0 ? own_number : numbers.next()};
-  return cell::init_args{
-      .kernel = location.kernel,
-      .parent = location.parent,
-      .tree_level = location.tree_level,
-      // A name that the caller chooses cannot contain '$', so it never collides with a generated name.
-      .path = options.name.empty() ? generated_path(location, incarnation)
-                                   : fmt::format("{}/{}", parent_path_of(location), options.name),
-      .incarnation = incarnation,
-      .options = options,
-      .actor_type = actor_type,
-  };
+  return {};
+}
+
+}  // namespace
+
+spawn_location location_of_children(cell& parent) {
+  return {.kernel = parent.shared_kernel()->share(), .parent = &parent, .tree_level = cell::level::child};
+}
+
+result<cell::init_args> prepare_spawn(const spawn_location& location, const spawn_options& options,
+                                      std::string_view actor_type, bool can_restart) {
+  // `transform` constructs the arguments in place, which saves moving their strings.
+  return check_options(options, location.tree_level, can_restart).transform([&] {
+    number_source& numbers = location.kernel->numbers();
+    const std::uint64_t own_number = numbers.next_of_this_thread();
+    const actor_incarnation incarnation{own_number != 0 ? own_number : numbers.next()};
+    return cell::init_args{
+        .kernel = location.kernel,
+        .parent = location.parent,
+        .tree_level = location.tree_level,
+        // A name that the caller chooses cannot contain '$', so it never collides with a generated name.
+        .path = options.name.empty() ? generated_path(location, incarnation)
+                                     : fmt::format("{}/{}", parent_path_of(location), options.name),
+        .incarnation = incarnation,
+        .options = options,
+        .actor_type = actor_type,
+    };
+  });
 }
 
 result<void> add_and_start(const boost::intrusive_ptr<cell>& new_cell, cell* parent) {

@@ -13,10 +13,10 @@ from support.proxies import fetch
 
 ROOT = os.environ["MUSTER_ARM_ROOT"]
 COMPILER = os.environ["MUSTER_ARM_COMPILER"]
-TARGET = f"{COMPILER}/aarch64-conda-linux-gnu"
+[RUN_TIME] = Path(COMPILER).glob("lib/gcc/aarch64-*/15.*")
 BUILD = Path(os.environ["MUSTER_BUILD"]) / "arm"
-QEMU = ("qemu-aarch64", "-L", f"{TARGET}/sysroot",
-        "-E", f"LD_LIBRARY_PATH={TARGET}/lib:{ROOT}/usr/lib/aarch64-linux-gnu")
+QEMU = ("qemu-aarch64", "-L", f"{COMPILER}/aarch64-conda-linux-gnu/sysroot",
+        "-E", f"LD_LIBRARY_PATH={RUN_TIME}:{ROOT}/usr/lib/aarch64-linux-gnu")
 GREETER, GUEST = "sample-receptionist-1", "sample-clusters-1"
 SETTINGS = {
     "CMAKE_SYSTEM_NAME": "Linux", "CMAKE_SYSTEM_PROCESSOR": "aarch64",
