@@ -59,6 +59,8 @@ TEST(the_block_cache, hands_out_no_block_twice_while_threads_free_each_others_bl
       threads.emplace_back([&, i] {
         blocks[i] = allocate_blocks(2'000, bytes);
         all_allocated.arrive_and_wait();
+        // The wait reads the latch inside libstdc++, where ThreadSanitizer does not see it. This reads it again.
+        ASSERT_TRUE(all_allocated.try_wait());
         free_blocks(blocks[(i + 1) % thread_count], bytes);
         kept[i] = allocate_blocks(2'000, bytes);
       });
