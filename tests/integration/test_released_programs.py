@@ -16,6 +16,8 @@ SOURCES = Path(__file__).resolve().parents[2]
 RELEASED = SOURCES / "tests/released"
 # The pages of the manual may move, although the list of 0.4.0 has them.
 MANUAL = "share/doc/muster/docs/"
+# Only the package's own configuration included this file, to find tl::expected.
+WITHDRAWN = "LIBDIR/cmake/muster/muster_expected.cmake"
 
 PROJECT = """cmake_minimum_required(VERSION 3.25)
 project(users LANGUAGES CXX)
@@ -190,7 +192,7 @@ class ReleasedProgramsTest(unittest.TestCase):
         [modules] = self.prefix.glob("**/pkgconfig")
         libraries = str(modules.parent.relative_to(self.prefix))
         paths = {path.replace("LIBDIR", libraries) for file in RELEASED.glob("*/paths.txt")
-                 for path in file.read_text().split() if not path.startswith(MANUAL)}
+                 for path in file.read_text().split() if not path.startswith((MANUAL, WITHDRAWN))}
         self.assertEqual([path for path in sorted(paths) if not (self.prefix / path).is_file()], [])
 
     def test_the_program_in_the_readme_of_0_2_0_finds_the_actor_of_another_node(self):
