@@ -17,12 +17,12 @@
 #include "muster/base/duration_text.hpp"
 #include "muster/base/invariant.hpp"
 #include "muster/base/named_ports.hpp"
+#include "muster/base/release.hpp"
 #include "muster/base/service_instance.hpp"
 #include "muster/base/uuid.hpp"
 #include "muster/config/endpoint_text.hpp"
 #include "muster/config/ip_network.hpp"
 #include "muster/grid/catalog/descriptor/health_check.hpp"
-#include "muster/grid/catalog/release.hpp"
 #include "muster/grid/daemon/crypt_password_file.hpp"
 #include "muster/grid/daemon/settings/host_port.hpp"
 #include "muster/grid/daemon/settings/property_list.hpp"
@@ -57,7 +57,7 @@ void read_values(std::string_view text) {
   (void)uuid::parse(text);
   (void)parse_duration(text);
   (void)from_base64(text);
-  (void)catalog::parse_release(text);
+  (void)parse_release(text);
   (void)config::parse_property_list(text);
   (void)ice::common_name_of(std::string{text});
   (void)trace_context::parse(text.substr(0, text.find(' ')), text.substr(text.find(' ') + 1));

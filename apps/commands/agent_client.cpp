@@ -15,12 +15,12 @@
 #include "apps/subcommands.hpp"
 #include "muster/base/base64.hpp"
 #include "muster/base/json_output.hpp"
+#include "muster/base/release.hpp"
 #include "muster/base/url.hpp"
 #include "muster/client/agent_link.hpp"
 #include "muster/config/endpoint_text.hpp"
 #include "muster/config/ip_network.hpp"
 #include "muster/config/number_text.hpp"
-#include "muster/grid/catalog/release.hpp"
 #include "muster/grid/front_end/api/texts.hpp"
 #include "muster/grid/front_end/root_token.hpp"
 #include "muster/grid/ice/locate/locator_failure.hpp"
@@ -69,6 +69,15 @@ bool has_competing_variables(const property_arguments& arguments) {
 
 }  // namespace
 
+result<void> check_grid_release(const api::response& greeting) {
+  const auto member = [&](std::string_view name) { return printable(member_of_answer(greeting, name)); };
+  if (greeting.status != 200) return {};
+  if (member("version").empty()) return fail(old_peer_refusal(member("replica"), "0.3.0 or earlier"));
+  return check_peer_release(member("replica"), member("version")).and_then([&] {
+    return check_peer_release(member("master"), member("master_version"));
+  });
+}
+
 result<agent_client> agent_client::connect(const config::property_map& properties, need needs) {
   const auto access = client::find_agent({.address = std::string{config::value_of(properties, config::agent_property)}},
                                          "--agent and MUSTER_ADDR take");
@@ -93,6 +102,7 @@ result<agent_client> agent_client::connect(const config::property_map& propertie
                 "the program that answers at {} is not Muster; give the agent's address with --agent or MUSTER_ADDR",
                 access->url);
   }
+  if (const auto recent = check_grid_release(*answer); !recent) return fail(recent.error());
   if (answer->status == 200 || (answer->status == 503 && needs != need::replica)) return client;
   // Without credentials, report `unavailable` so that the caller may retry: a new agent may be about to write its
   // `admin-token` file.
@@ -126,10 +136,6 @@ result<api::response> agent_client::greet() {
            .authority_file = local_port ? member_of_answer(*answer, "ca_file") : "",
            .is_admin = member_of_answer(*answer, "right") == "admin",
            .requires_roles = member_of_answer(*answer, "requires_roles") == "true"};
-  const auto is_recent = [&](std::string_view field) {
-    return catalog::is_at_least(member_of_answer(*answer, field), catalog::release_with::changes_over_http);
-  };
-  peer_.takes_changes = is_recent("version") && (peer_.master.empty() || is_recent("master_version"));
   return answer;
 }
 
@@ -164,7 +170,7 @@ result<curl::http_response> agent_client::await_answer(const api::request& asked
     auto request = ping;
     request.timeout = timeout;
     request.interruption = stop;
-    // Count any answer but that of a stuck replica. In particular, a release before 0.9.0 answers 404.
+    // Count any answer but that of a stuck replica.
     const auto answer = curl::call_url(request);
     return answer && answer->status != 504;
   };
@@ -238,7 +244,7 @@ result<config::property_map> agent_client::complete_for_ice(config::property_map
 }
 
 const agent_client* grid_address::agent_for_changes() const {
-  if (!agent || !agent->peer().is_admin || !agent->peer().takes_changes) return nullptr;
+  if (!agent || !agent->peer().is_admin) return nullptr;
   return config::value_of(properties, "IceGridAdmin.Replica").empty() ? &*agent : nullptr;
 }
 

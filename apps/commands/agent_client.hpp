@@ -25,7 +25,6 @@ class agent_client {
     std::string authority_file;
     bool is_admin{false};
     bool requires_roles{false};
-    bool takes_changes{false};  ///< the replica and its master have the route `/api/v1/changes`
   };
 
   /// Whether a command needs a replica, or only the agent.
@@ -68,6 +67,9 @@ class agent_client {
   std::shared_ptr<std::atomic<bool>> is_rejected_{std::make_shared<std::atomic<bool>>(false)};
 };
 
+/// Fails if the answer of `/api/v1/caller` shows that the replica or its master runs a release before `oldest_peer`.
+[[nodiscard]] result<void> check_grid_release(const api::response& greeting);
+
 /// Where a command finds the grid.
 struct grid_address {
   config::property_map properties;
@@ -76,7 +78,7 @@ struct grid_address {
   command_timeouts timeouts{};
 
   /// Returns the agent if applications can be changed through it. Returns null if the change must use Ice: the user has
-  /// named a locator or a replica, the grid is older than 0.4.0, or the user is not an administrator at the agent but
+  /// named a locator or a replica, or the user is not an administrator at the agent but
   /// may be one at the registry.
   [[nodiscard]] const agent_client* agent_for_changes() const;
   /// Warns of options that have an effect only over Ice. Call it once the command has decided to use only the agent.

@@ -94,6 +94,11 @@ result<const ice::admin_client*> registry_login::client() {
 
 result<api::response> registry_login::call(const api::request& asked) {
   using enum peer_watch::request_kind;
+  if (!has_checked_release_) {
+    const auto greeting = ask(read, [](const auto& client) { return client.call({"GET", "/api/v1/caller"}); });
+    if (const auto recent = greeting.and_then(check_grid_release); !recent) return fail(recent.error());
+    has_checked_release_ = true;
+  }
   return ask(asked.method == "GET" ? read : change, [&](const auto& client) { return client.call(asked); });
 }
 

@@ -48,7 +48,7 @@ class registry_login {
     return open().and_then([&](const auto& current) { return current->await(kind, call); });
   }
 
-  /// Sends a request to `/api/v1/` with `ask`.
+  /// Sends a request to `/api/v1/` with `ask`. Before the first one, it refuses a grid whose release is too old.
   [[nodiscard]] result<api::response> call(const api::request& asked);
 
  private:
@@ -87,6 +87,7 @@ class registry_login {
   std::optional<result<grid_address>> address_;
   Ice::CommunicatorHolder communicator_;
   std::atomic<bool> has_sent_change_{false};
+  std::atomic<bool> has_checked_release_{false};
   std::mutex mutex_;  ///< guards `session_`
   std::optional<result<std::shared_ptr<session>>> session_;
 };

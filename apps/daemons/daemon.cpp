@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "apps/subcommands.hpp"
-#include "muster/grid/catalog/release.hpp"
+#include "muster/base/release.hpp"
 #include "muster/grid/daemon/daemon.hpp"
 #include "muster/grid/daemon/log.hpp"
 #include "muster/grid/daemon/own_program.hpp"
@@ -37,11 +37,7 @@ result<void> examine_successor(const daemon_description& description, const os::
   if (!version) return fail(version.error());
   constexpr std::string_view name = "muster ";
   if (!version->starts_with(name)) return fail(errc::unavailable, "the installed program does not run: {}", *version);
-  // Reject a downgrade to a release whose trial run does not check that it can read the stored data.
-  if (!catalog::is_at_least(version->substr(name.size()), catalog::release_with::state_check_on_reload)) {
-    return fail(errc::incompatible, "the installed program is {}, which cannot read the state files of this release",
-                *version);
-  }
+  if (auto recent = check_peer_release(program.path().string(), version->substr(name.size())); !recent) return recent;
   auto verdict = program.ask(question::configuration, running.certificate());
   if (!verdict) return fail(verdict.error());
   if (verdict->starts_with(trial_passed)) {

@@ -154,10 +154,8 @@ result<void> node_process::check() {
         "Muster.Agent.Https.Endpoint: the plug-in IceSSL is not loaded; set Ice.Plugin.IceSSL=IceSSL:createIceSSL");
   }
   // Reject an unusable certificate, unless the running daemon's is unusable too: then a reload loses nothing, and an
-  // upgrade must stay possible. An older daemon does not report its certificate's state. In that case, reject only if
-  // the grid requires roles.
-  const bool may_be_unusable =
-      os::own_program::has_parent_unusable_certificate().value_or(!ice::requires_roles(*communicator_));
+  // upgrade must stay possible.
+  const bool may_be_unusable = os::own_program::has_parent_unusable_certificate();
   if (const auto status = certificate_.status(); !status.is_usable() && !may_be_unusable) {
     return fail(error{errc::invalid_argument, status.message});
   }

@@ -52,10 +52,9 @@ std::vector<listener> listeners_of(const config::node_settings& settings, const 
 }
 
 bool is_port_of_parent(std::uint16_t port) {
-  const auto told = os::own_program::ports_of_parent();
   // Besides the list of ports that the running daemon has passed, check its actual sockets. If it is still starting, it
   // may have opened the port after it made that list.
-  return (told && told->contains(port)) || os::listens_on(::getppid(), port);
+  return os::own_program::ports_of_parent().contains(port) || os::listens_on(::getppid(), port);
 }
 
 result<void> check_listener(const listener& wanted) {

@@ -907,7 +907,7 @@ components:
         cursor: {type: string}
         at_end: {type: boolean}
         gap: {type: boolean}
-        damaged: {type: integer, description: "The number of damaged lines that were skipped; replicas before 0.8.0 omit it"}
+        damaged: {type: integer, description: The number of damaged lines that were skipped}
     Session:
       type: object
       required: [id, kind, user, age_s, holds_lock]
@@ -944,7 +944,7 @@ components:
         load: {type: [number, "null"]}
         version: {type: [string, "null"]}
         host: {type: [string, "null"]}
-        runs_programs: {type: [boolean, "null"], description: Null if the node is down or too old to say.}
+        runs_programs: {type: [boolean, "null"], description: Null if the node is down.}
         kept_servers:
           type: array
           description: The servers of the problem `servers_kept`. Absent if there are none.
@@ -1187,7 +1187,7 @@ components:
             properties:
               kind: {enum: [replica, node]}
               name: {type: string}
-              reason: {enum: [unconfirmed, absent, too_old]}
+              reason: {enum: [unconfirmed, absent, too_old], description: Only a replica of 0.9.0 sends `too_old`.}
     Token:
       type: object
       required: [name, right]

@@ -135,7 +135,7 @@ void checker::on_turn(std::size_t agent, const std::shared_ptr<const agent_snaps
       self.changed_at = clock_.now();
       histories_.record(next->snapshot.local);
     }
-    const auto older = options_.is_mixed ? "" : histories_.find_regression(agent, *next);
+    const auto older = histories_.find_regression(agent, *next);
     require(older.empty(), agent, "it shows an older state after a newer one", older);
     check_indices(agent, before->snapshot.services, next->snapshot.services, inputs);
     if (options_.is_gentle) check_steadiness(agent);
@@ -263,7 +263,7 @@ checker::contact checker::contact_between(std::size_t reader, std::size_t owner)
   const bool may_be_undetected = has_starting_replica && clock_.now() < lost_at + detection_time_at_start;
   if (may_be_undetected && found == std::set{contact::lost}) return contact::unsettled;
   if (found.size() > 1 && found.contains(contact::heard) && !found.contains(contact::unsettled)) {
-    return !options_.is_mixed && clock_.now() >= changed_at + confirmation_time ? contact::heard : contact::unsettled;
+    return clock_.now() >= changed_at + confirmation_time ? contact::heard : contact::unsettled;
   }
   if (found == std::set{contact::lost, contact::removed}) return contact::lost;
   return found.size() == 1 ? *found.begin() : contact::unsettled;

@@ -36,7 +36,6 @@ class checker {
     std::size_t replicas{};
     duration remove_after{};
     bool is_gentle{};
-    bool is_mixed{};  ///< a replica of 0.3.0 gives neither versions nor the status of single machines
   };
 
   checker(const options& settings, const scheduler& clock, const sessions& network)

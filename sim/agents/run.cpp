@@ -52,21 +52,17 @@ class simulation {
         agents_(2 + random_.below(4)),
         replicas_(1 + random_.below(3)),
         has_servers_{is_gentle_ && seed % 2 == 0 && agents_.size() >= 3},
-        is_mixed_{!has_servers_ && seed % 7 == 0},
         network_{
             clock_,
             random_,
             {agents_.size(), replicas_.size()},
             session_timeout_,
             [this](side where, std::size_t index, const session_event& happened) { receive(where, index, happened); }},
-        checker_{
-            {agents_.size(), replicas_.size(), settings_.agent_remove_after, is_gentle_, is_mixed_}, clock_, network_} {
+        checker_{{agents_.size(), replicas_.size(), settings_.agent_remove_after, is_gentle_}, clock_, network_} {
     if (has_servers_) network_.make_servers();
-    if (is_mixed_) network_.make_released(0);
     outcome_.seed = seed;
-    outcome_.scenario =
-        fmt::format("{} agents, {} {}{}{}", agents_.size(), replicas_.size(), has_servers_ ? "servers" : "replicas",
-                    is_gentle_ ? ", gentle" : "", is_mixed_ ? ", mixed" : "");
+    outcome_.scenario = fmt::format("{} agents, {} {}{}", agents_.size(), replicas_.size(),
+                                    has_servers_ ? "servers" : "replicas", is_gentle_ ? ", gentle" : "");
   }
 
   run_outcome run() {
@@ -440,7 +436,6 @@ class simulation {
   std::vector<machine> agents_;
   std::vector<replica> replicas_;
   const bool has_servers_;
-  const bool is_mixed_;  ///< the first replica is of 0.3.0
   sessions network_;
   checker checker_;
   std::uint64_t last_ticket_{0};

@@ -148,11 +148,9 @@ void sessions::tell(std::size_t number, side where, event_kind what, bytes conte
   const auto route_index = connections_[number].route_index;
   const auto peer = other_than(where);
   const bool has_link = where == at_agent || what == event_kind::data;
-  const bool is_released = released_ == index_at(at_replica, route_index);
-  receive_(
-      where, index_at(where, route_index),
-      {what, link_id{has_link ? number + 1 : 0}, name_of(has_servers_ ? at_agent : peer, index_at(peer, route_index)),
-       std::move(content), is_released ? node_protocol::version_with_agents : node_protocol::version_newest});
+  receive_(where, index_at(where, route_index),
+           {what, link_id{has_link ? number + 1 : 0},
+            name_of(has_servers_ ? at_agent : peer, index_at(peer, route_index)), std::move(content)});
 }
 
 }  // namespace muster::sim::agents

@@ -39,8 +39,6 @@ class sessions {
 
   sessions(scheduler& clock, prng& random, std::array<std::size_t, 2> counts, duration timeout, receiver receive);
 
-  /// The sessions with this replica use the protocol of 0.3.0.
-  void make_released(std::size_t replica) { released_ = replica; }
   /// Each replica gets the name of the agent with its index, as in a server.
   void make_servers() { has_servers_ = true; }
 
@@ -82,7 +80,6 @@ class sessions {
   scheduler& clock_;
   prng& random_;
   duration timeout_;
-  std::optional<std::size_t> released_;
   bool has_servers_{false};
   receiver receive_;
   std::array<std::vector<bool>, 2> is_up_;

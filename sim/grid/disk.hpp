@@ -76,7 +76,7 @@ class disk_probe {
  public:
   [[nodiscard]] node_protocol::daemon_condition look(const disk& watched, instant now) {
     if (watched.state == disk_state::sound) sound_at_ = now;
-    node_protocol::daemon_condition out{.version = "0.7.0"};
+    node_protocol::daemon_condition out{.version = "0.9.0"};
     const auto delay = seconds{5} + (watched.state == disk_state::hanging ? node_protocol::disk_timeout : duration{});
     if (now < sound_at_.value_or(now) + delay) {
       sound_at_ = sound_at_.value_or(now);

@@ -12,16 +12,16 @@ namespace muster::sim::grid {
 /// Defects that the simulator can inject on purpose, outside the code under test. The run must find each of them.
 enum class sabotage : std::uint8_t {
   none,
-  hides_terms,            ///< replicas do not show nodes their history, as before 0.4.0
-  hides_missing_changes,  ///< nodes do not tell replicas what these lack, as before 0.5.0
+  hides_terms,            ///< replicas do not show nodes their history
+  hides_missing_changes,  ///< nodes do not tell replicas what these lack
   node_forgets_grid,      ///< a node's file about its grid is never written
   node_loses_plans,       ///< nor is that with its plans
   forces_copies,          ///< a restored database starts with --force
   ignores_disks,          ///< no daemon watches its disk from outside
   stops_on_failure,       ///< an agent whose replica fails stops its programs
   loses_revocations,      ///< no daemon writes its file of revocations
-  writes_back_blindly,    ///< an operator who scales does not say what was read, as before 0.5.0
-  forgets_rollouts,       ///< no master goes on with the rollout of another, as before 0.6.0
+  writes_back_blindly,    ///< an operator who scales does not say what was read
+  forgets_rollouts,       ///< no master goes on with the rollout of another
   updates_at_once,        ///< an update does not roll
   forgets_named_ports,    ///< a node adopts its programs without their named ports
   forces_drains,          ///< a drain does not protect the last instance

@@ -69,7 +69,7 @@ module Muster
                       out string answer);
 
         /// Returns this object with the replica's published internal endpoints. A caller that tries several addresses
-        /// learns from it which replica it has reached. Releases before 0.8.0 lack this operation and the next.
+        /// learns from it which replica it has reached.
         Object* getProxy();
 
         /// Returns the addresses of the replica's machine, including those at which it does not listen. If the grid's
@@ -77,7 +77,7 @@ module Muster
         AddressSeq getAddresses();
 
         /// Returns the address from which the caller has connected, as the replica sees it. An agent learns from it
-        /// that it is behind NAT. Releases before 0.9.0 lack this operation.
+        /// that it is behind NAT.
         string getCallerAddress();
     }
 }

@@ -131,7 +131,7 @@ class VersionTest(unittest.TestCase):
         _, kind, answer = self.peer("newer").open(version_range=(1, 9))
         self.assertEqual(kind, OPENED)
         answer.u64()  # skips the session id
-        self.assertEqual(answer.u8(), 1)  # the protocol version that the master has chosen
+        self.assertEqual(answer.u8(), 2)  # the protocol version that the master has chosen
 
     def test_fields_that_a_newer_handshake_appends_are_ignored(self):
         _, kind, _ = self.peer("newer").open(version_range=(1, 9),
@@ -146,7 +146,7 @@ class VersionTest(unittest.TestCase):
         return message
 
     def test_a_peer_that_is_too_new_is_told_that_the_master_needs_an_upgrade(self):
-        self.assertIn("Upgrade 'Master'", self.refusal_message("too-new", (2, 9)))
+        self.assertIn("Upgrade 'Master'", self.refusal_message("too-new", (3, 9)))
 
     def test_a_peer_that_is_too_old_is_told_to_upgrade_itself(self):
         self.assertIn("Upgrade 'too-old'", self.refusal_message("too-old", (0, 0)))

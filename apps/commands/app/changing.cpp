@@ -146,7 +146,7 @@ void check_targets(const config::app_command_line& line, const std::vector<plann
 /// by an unacknowledged change, such as an earlier attempt at the same command.
 void report_if_unconfirmed(const grid_connection& grid, report& out) {
   const auto answer = grid.call({"GET", "/api/v1/applications?consistent=true"});
-  // Ignore a 4xx status or a failed call, because IceGrid and older releases do not support consistent reads.
+  // Ignore a 4xx status or a failed call, because IceGrid does not support consistent reads.
   if (!answer || answer->status < 500) return;
   json::error_code damage;
   out.add_error({errc::unavailable, "the errors above may be based on unconfirmed data, so try again: " +
@@ -258,7 +258,7 @@ void warn_of_down_nodes(const planned_change& change, const grid_connection& gri
 }
 
 /// Warns if the change hides registered instances. The master rejects a rolling change instead, unless the operator
-/// has accepted that. A registry before 0.9.0 lacks the route.
+/// has accepted that. IceGrid's registry lacks the route.
 void warn_of_hiding(const config::app_command_line& line, const planned_change& change, const grid_connection& grid,
                     report& out) {
   if (!change.after || (line.rolls && !line.is_dry_run && !line.allows_down_nodes)) return;

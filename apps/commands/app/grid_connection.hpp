@@ -26,7 +26,7 @@ class grid_connection {
   /// Adds, replaces or removes an application, with the options of `line`. `rollout_id` may be empty.
   [[nodiscard]] virtual result<void> send(const catalog::change& change, const config::app_command_line& line,
                                           const std::string& rollout_id) const = 0;
-  /// Sends a request to `/api/v1/`. Fails with `incompatible` if the registry is IceGrid, or release 0.1.0.
+  /// Sends a request to `/api/v1/`. Fails with `incompatible` if the registry is IceGrid.
   [[nodiscard]] virtual result<api::response> call(const api::request& asked) const = 0;
 
   [[nodiscard]] result<boost::json::value> call_route(const std::string& method,

@@ -52,7 +52,7 @@ result<void> with_progress(const grid_connection& grid, const std::string& name,
 result<void> with_progress(const std::function<result<boost::json::value>()>& list, const std::string& name,
                            const std::function<result<void>()>& change) {
   auto listed = list();
-  // Stop if the applications cannot be listed. A registry that is too old for that would not wait for the servers
+  // Stop if the applications cannot be listed. IceGrid's registry cannot list them, and would not wait for the servers
   // either.
   if (!listed) return fail(listed.error());
   auto pending = std::async(std::launch::async, change);

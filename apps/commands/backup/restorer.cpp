@@ -8,7 +8,6 @@
 #include "muster/base/control_characters.hpp"
 #include "muster/base/duration_text.hpp"
 #include "muster/grid/catalog/descriptor/difference.hpp"
-#include "muster/grid/catalog/release.hpp"
 #include "muster/grid/catalog/rollback.hpp"
 #include "muster/grid/registry/deploy/update_policy.hpp"
 
@@ -65,10 +64,7 @@ result<boost::json::value> send_application(const restore_step& step, const cata
   // Set `rolling` for a new application too, so that the master protects any of its servers that are running. Nodes may
   // still run them if the registry has lost the application.
   if (before == nullptr) parameters.emplace_back("rolling", "true");
-  auto change = step.changes.front();
-  if (!operate::all_run(master.call("GET", {"replicas"}, {{"at", "master"}}), catalog::release_with::strategies)) {
-    catalog::omit_strategy(change);
-  }
+  const auto& change = step.changes.front();
   if (const auto* sync = std::get_if<catalog::sync_application>(&change)) {
     if (before->rollout) return master.call("POST", {"applications", step.subject, "resume"}, parameters);
     const auto strategy = catalog::strategy_of(*before);

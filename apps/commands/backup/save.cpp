@@ -27,15 +27,12 @@ result<int> save(const operate::command_line& line, const operate::api_client& r
                                    bytes_from_base64(field(*about, "revocations")),
                                    about->at("bytes_max").to_number<std::uint64_t>()};
   const auto size = os::write_backup(line.name, heading, std::bind_front(&download::read, &data));
-  // Tell the replica whether the backup was saved. Report a stale backup as not saved to a replica before 0.7.0 (which
-  // sends no field `isolated`), because it would count that backup in its last-backup metric.
-  const auto isolated = field(*about, "isolated");
-  data.end(/*is_saved=*/size && (of_master || !isolated.empty()));
+  data.end(/*is_saved=*/size.has_value());
   if (!size) return fail(size.error());
   if (!of_master) {
     print_warning(line.program, "no master has confirmed the data in this backup, so it may lack changes");
   }
-  if (isolated == "true") {
+  if (field(*about, "isolated") == "true") {
     print_warning(
         line.program,
         printable(fmt::format(

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "apps/commands/operate/terminal.hpp"
-#include "muster/grid/catalog/release.hpp"
 #include "muster/os/clock.hpp"
 
 namespace muster::apps {
@@ -21,30 +20,11 @@ grid_events::grid_events(const operate::api_client& registry, std::string since,
     : registry_{registry}, since_{std::move(since)}, warn_{std::move(warn)}, logs_(1) {}
 
 result<void> grid_events::include_all_replicas() {
-  using operate::field;
   const auto status = registry_.call("GET", {"status"});
   if (!status) return fail(status.error());
-  const auto& replicas = status->at("replicas").as_array();
-  const auto answering = field(*status, "replica");
-  // Start with the master's log if requests can be forwarded there. The master is the first entry of `replicas`.
-  const auto first = registry_.can_pass_to_master() ? field(replicas.front(), "name") : answering;
-  const bool can_name_replicas = std::ranges::all_of(replicas, [&](const auto& replica) {
-    const auto name = field(replica, "name");
-    return (name != answering && name != first) ||
-           catalog::is_at_least(field(replica, "version"), catalog::release_with::merged_events);
-  });
-  logs_.front().replica = first;
-  if (registry_.can_pass_to_master()) logs_.front().place = {{"at", "master"}};
-  if (can_name_replicas) logs_.front().place = {{"replica", first}};
-  for (const auto& replica : replicas) {
-    const auto name = field(replica, "name");
-    const auto version = field(replica, "version");
-    if (name == first) continue;
-    if (can_name_replicas && (version.empty() || catalog::is_at_least(version, catalog::release_with::merged_events))) {
-      logs_.push_back({name, {{"replica", name}}});
-    } else {
-      warn_of_unread(name, "merging logs requires 0.7.0 or later on all replicas; use --replica to read this log");
-    }
+  logs_.clear();
+  for (const auto& replica : status->at("replicas").as_array()) {
+    logs_.push_back({operate::field(replica, "name")});
   }
   return {};
 }
@@ -95,9 +75,8 @@ result<grid_events::replica_log*> grid_events::find_earliest() {
 
 result<void> grid_events::fetch(replica_log& log) {
   while (log.unread.empty() && !log.is_at_end) {
-    auto parameters = log.place;
-    parameters.emplace_back("since", since_);
-    parameters.emplace_back("cursor", log.cursor);
+    operate::pairs parameters{{"since", since_}, {"cursor", log.cursor}};
+    if (!log.replica.empty()) parameters.emplace_back("replica", log.replica);
     const auto page = registry_.call("GET", {"events"}, parameters);
     if (!page) return fail(page.error());
     log.retry_at.reset();

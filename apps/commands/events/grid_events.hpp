@@ -36,8 +36,7 @@ class grid_events {
 
  private:
   struct replica_log {
-    std::string replica{};
-    operate::pairs place{};  ///< the query parameters that route a request to this replica
+    std::string replica{};  ///< empty for the replica that answers
     std::string cursor{};
     std::deque<boost::json::value> unread{};
     bool is_at_end{false};

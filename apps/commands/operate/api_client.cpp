@@ -13,7 +13,7 @@ namespace muster::apps::operate {
 namespace {
 
 /// Whether the command can use the agent instead of Ice. Ice is needed if the user names a replica other than the
-/// agent's. A promotion is the exception: it is forwarded to the master, and since 0.7.0 also to a slave that has no
+/// agent's. A promotion is the exception: it is forwarded to the master, or to a slave that has no
 /// master.
 bool is_answered_at_agent(const grid_address& grid, ice::admin_client::purpose use) {
   if (!grid.agent) return false;
@@ -56,8 +56,7 @@ errc code_of_refusal(const json::value& body) {
   for (const errc code : {errc::outcome_unknown, errc::already_exists}) {
     if (field(body, "code") == to_string(code)) return code;
   }
-  if (field(body, "reason") == api::already_bootstrapped) return errc::already_exists;
-  return node_protocol::says_grid_exists(field(body, "error")) ? errc::already_exists : errc::conflict;
+  return field(body, "reason") == api::already_bootstrapped ? errc::already_exists : errc::conflict;
 }
 
 }  // namespace
@@ -90,7 +89,6 @@ api_client::api_client(const pairs& properties, ice::admin_client::purpose use, 
   if (grid && is_answered_at_agent(*grid, use)) {
     agent_ = &*grid->agent;
     grid->warn_of_options_for_ice();
-    can_pass_to_master_ = agent_->peer().takes_changes && !agent_->peer().master.empty() && !names_replica_;
   }
 }
 

@@ -31,9 +31,6 @@ class api_client {
                                          const pairs& parameters = {}, std::string body = {}) const;
   /// Reads one item like `call`, but returns null if the replica answers with the code `not_found`.
   [[nodiscard]] result<json::value> find(std::initializer_list<std::string_view> path) const;
-  /// Whether a request can be forwarded to the master with `at=master`. This requires that the calls go to an agent,
-  /// that the user has named no replica, and that the master supports the parameter.
-  [[nodiscard]] bool can_pass_to_master() const { return can_pass_to_master_; }
   [[nodiscard]] command_timeouts timeouts() const { return login_.timeouts(); }
   /// Whether the user has chosen the replica that answers.
   [[nodiscard]] bool names_replica() const { return names_replica_; }
@@ -43,7 +40,6 @@ class api_client {
 
   mutable registry_login login_;
   bool names_replica_{false};
-  bool can_pass_to_master_{false};
   const agent_client* agent_{};  ///< null if the calls go over Ice
 };
 

@@ -97,10 +97,7 @@ void follow_server(const command_line& line, const api_client& registry, const l
     followers.emplace_back(line, printer, id, std::string{node_protocol::journal_log});
   } else if (is_new) {
     if (line.shows_times && !line.follows) {
-      print_warning(
-          line.program,
-          printable(id +
-                    ": --timestamps works only for programs without Ice that were started by a node of 0.5 or later"));
+      print_warning(line.program, printable(id + ": --timestamps works only for programs without Ice"));
     }
     for (const auto& file : streams_of(registry, source, line.follows)) followers.emplace_back(line, printer, id, file);
   }

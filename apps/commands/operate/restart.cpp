@@ -101,23 +101,11 @@ result<void> report_plan(const command_line& line, const rollout::record& planne
              : result<void>{};
 }
 
-/// Whether the route that restarts one server accepts `allow-down`. A replica before 0.8.0 rejects that parameter,
-/// because it does not protect a service's last instance on this route.
-bool takes_allow_down(const api_client& registry) {
-  const auto routes = registry.call("GET", /*path=*/{}).value_or(json::array{});
-  return std::ranges::any_of(routes.as_array(), [](const json::value& route) {
-    return field(route, "path") == "/api/v1/servers/*/restart" &&
-           std::ranges::count(route.at("parameters").as_array(), json::value("allow-down")) != 0;
-  });
-}
-
 /// Runs a rolling restart from this command, when no master can drive it. The progress is not stored. For each server,
 /// a single request to the replica checks, withdraws, restarts and verifies it, so the state machine's actions before
 /// and after `action::restart` succeed at once.
 result<void> restart_by_command(const command_line& line, const api_client& registry, rollout::record planned,
                                 restart_view& grid, restart_report& report) {
-  auto parameters = line.parameters;
-  if (!takes_allow_down(registry)) std::erase_if(parameters, [](const auto& one) { return one.first == "allow-down"; });
   rollout::machine core{std::move(planned), /*changes=*/{}, grid};
   for (core.begin(); !core.outcome();) {
     const auto wanted = core.poll_effect(os::now());
@@ -130,7 +118,7 @@ result<void> restart_by_command(const command_line& line, const api_client& regi
       const auto& id = wanted->subjects.front();
       const auto& progress = core.progress();
       show_progress(fmt::format("restart {} ({} of {}) ...", printable(id), progress.switched, progress.steps.size()));
-      outcome = registry.call("POST", {"servers", id, "restart"}, parameters).transform([&](const auto& one) {
+      outcome = registry.call("POST", {"servers", id, "restart"}, line.parameters).transform([&](const auto& one) {
         report.add(one);
       });
     } else if (wanted->what == rollout::action::read_output) {

@@ -64,9 +64,7 @@ void warn_of_pending(const command_line& line, const json::array& pending) {
        {std::pair{"too_old",
                   "these peers are too old to enforce revocations, and accept the certificates until you upgrade them"},
         std::pair{"unconfirmed", "these peers have not confirmed the revocation; see `muster status`"},
-        std::pair{
-            "absent",
-            "these peers are not connected; if they run 0.5 or later, they get the revocation when they reconnect"}}) {
+        std::pair{"absent", "these peers are not connected, and get the revocation when they reconnect"}}) {
     std::vector<std::string> names;
     for (const auto& one : pending) {
       if (field(one, "reason") == reason) {

@@ -11,7 +11,6 @@
 #include "muster/base/control_characters.hpp"
 #include "muster/base/duration_text.hpp"
 #include "muster/base/shell_word.hpp"
-#include "muster/grid/catalog/release.hpp"
 #include "muster/os/clock.hpp"
 #include "muster/os/entropy.hpp"
 
@@ -29,15 +28,9 @@ void warn_of_left_out(const std::string& program, const json::value& update) {
 
 }  // namespace
 
-bool all_run(const result<json::value>& replicas, catalog::release release) {
-  const auto is_new = [&](const json::value& one) { return catalog::is_at_least(field(one, "version"), release); };
-  return replicas && std::ranges::all_of(replicas->as_array(), is_new);
-}
-
 std::string new_rollout_id(const result<json::value>& replicas) {
   const auto is_master = [](const json::value& one) { return field(one, "role") == "master"; };
-  if (!replicas || std::ranges::none_of(replicas->as_array(), is_master)) return {};
-  return all_run(replicas, catalog::release_with::rollout_log) ? os::random_uuid().str() : "";
+  return replicas && std::ranges::any_of(replicas->as_array(), is_master) ? os::random_uuid().str() : "";
 }
 
 std::optional<rollout_target> rollout_target_of(const json::value& application) {

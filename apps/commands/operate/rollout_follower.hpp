@@ -5,16 +5,12 @@
 #include <string>
 
 #include "apps/commands/operate/api_client.hpp"
-#include "muster/grid/catalog/release.hpp"
 #include "muster/grid/catalog/update_strategy.hpp"
 
 namespace muster::apps::operate {
 
-/// Whether the list of replicas was fetched successfully, and all of them run `release` or a later one.
-[[nodiscard]] bool all_run(const result<json::value>& replicas, catalog::release release);
 /// Generates the id with which a command can follow its rollout after a failover. `replicas` is the master's list of
-/// replicas. Returns an empty string if there is no master, or if a replica is too old to continue another master's
-/// rollout.
+/// replicas. Returns an empty string if there is no master.
 [[nodiscard]] std::string new_rollout_id(const result<json::value>& replicas);
 
 /// The descriptor that a rolling update in progress deploys, and the update's timing.
@@ -29,7 +25,7 @@ struct rollout_target {
   }
 };
 /// Extracts the rolling update in progress from an answer of `/api/v1/applications/NAME`. Returns nothing if no update
-/// runs, or if the replica is too old.
+/// runs.
 [[nodiscard]] std::optional<rollout_target> rollout_target_of(const json::value& application);
 
 /// Waits for the end of a rollout, at whichever master drives it.

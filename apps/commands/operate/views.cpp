@@ -60,13 +60,12 @@ std::string problems_view(const json::array& problems) {
   return out;
 }
 
-/// Formats the table of rollouts. Returns an empty string if there are none, or if the replica (0.2.0) does not list
-/// them.
+/// Formats the table of rollouts. Returns an empty string if there are none.
 std::string rollouts_view(const json::value& status) {
-  const auto* rollouts = status.as_object().if_contains("rollouts");
-  if (rollouts == nullptr || rollouts->as_array().empty()) return {};
+  const auto& rollouts = status.at("rollouts").as_array();
+  if (rollouts.empty()) return {};
   table rows{{{"ROLLOUT", colour::bold}, {"PROGRESS", colour::bold}}};
-  for (const auto& rollout : rollouts->as_array()) {
+  for (const auto& rollout : rollouts) {
     rows.push_back({{field(rollout, "application"), colour::yellow}, {rollout_text(rollout)}});
   }
   return aligned(rows) + '\n';
@@ -75,11 +74,9 @@ std::string rollouts_view(const json::value& status) {
 }  // namespace
 
 std::string rollout_text(const json::value& rollout) {
-  const auto running = field(rollout, "running");
-  std::string state = "unfinished";  // a replica of 0.2.0 omits the field `running`
   const auto reason = field(rollout, "waiting");
-  if (running == "false") state = "interrupted";
-  if (running == "true") state = field(rollout, "failure").empty() ? "running" : "rolling back";
+  std::string state = field(rollout, "failure").empty() ? "running" : "rolling back";
+  if (field(rollout, "running") != "true") state = "interrupted";
   if (!reason.empty()) state = "waiting";
   if (const auto user = field(rollout, "begun_by"); !user.empty()) state += ", begun by " + user;
   return fmt::format("{}; {} of {} servers {}{}", state, field(rollout, "switched"), field(rollout, "total"),
@@ -90,10 +87,8 @@ std::string rollout_text(const json::value& rollout) {
 std::string left_out_text(const json::value& rollout) { return printable(cell_of(rollout, "left_out").text); }
 
 std::string state_text(const json::value& item) {
-  // Releases before 0.9.0 do not send `failing`.
-  const bool is_failing = field(item, "failing") == "true" || !field(item, "check_failure").empty();
   return fmt::format("{}{}{}", field(item, "state"), field(item, "enabled") == "false" ? ",disabled" : "",
-                     is_failing ? ",failing" : "");
+                     field(item, "failing") == "true" ? ",failing" : "");
 }
 
 std::string list_view(std::string_view noun, const json::array& items) {

@@ -219,11 +219,9 @@ void report_changes(const config::deploy_program& command, const starting_point&
   const auto& deployed = start.found.deployed;
   auto changes = changes_of_program(deployed.value_or(program_application{command.name}), start.wanted,
                                     /*shows_values=*/command.is_dry_run);
-  if (changes_strategy(command, start.found) && start.found.stores_strategies) {
+  if (changes_strategy(command, start.found)) {
     const auto more = changes_of_strategy(start.found.strategy, strategy_for(command, start.found));
     changes.insert(changes.end(), more.begin(), more.end());
-  } else if (changes_strategy(command, start.found)) {
-    print_warning("muster run", "the update strategy is not stored, because a replica is older than 0.7.0");
   }
   report.fields["changes"] = changes;
   if (!changes.empty() && (deployed || command.is_dry_run)) {
@@ -244,7 +242,7 @@ void report_changes(const config::deploy_program& command, const starting_point&
 
 operate::pairs policy_of(const config::deploy_program& command, const grid_survey& found) {
   const auto strategy = strategy_for(command, found);
-  const bool stores_strategy = sets_strategy(command) && found.stores_strategies;
+  const bool stores_strategy = sets_strategy(command);
   // A new application gets no rollout. There, `rolling` waits for the servers, and protects any copies that nodes have
   // kept.
   const bool rolls = found.deployed || stores_strategy;
@@ -253,7 +251,7 @@ operate::pairs policy_of(const config::deploy_program& command, const grid_surve
   if (strategy.stable_time != duration{}) policy.emplace_back("stable", to_duration_text(strategy.stable_time));
   if (stores_strategy) policy.emplace_back("strategy", strategy.starts_first ? "start-first" : "stop-first");
   if (command.allows_down_nodes) policy.emplace_back("allow-down", "true");
-  if (!found.tag.empty()) policy.emplace_back("if-tag", found.tag);
+  policy.emplace_back("if-tag", found.tag);
   return policy;
 }
 
@@ -317,8 +315,7 @@ result<void> deploy(const config::deploy_program& command, const program_templat
   if (deployed) {
     for (const auto& warning : unreachable.removal_warnings()) print_warning("muster run", warning);
   }
-  const bool is_unchanged =
-      deployed.value_or(false) && !(start->found.stores_strategies && changes_strategy(command, start->found));
+  const bool is_unchanged = deployed.value_or(false) && !changes_strategy(command, start->found);
   report.fields.insert({{"passing", 0}, {"asleep", 0}, {"away", 0}, {"changed", !is_unchanged}});
   auto outcome = deployed.and_then([&](bool) { return report_copies(command, *start, report); });
   if (deployed && before && before->copies.size() != wanted.copies.size()) {

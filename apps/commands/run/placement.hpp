@@ -14,8 +14,7 @@ struct known_node {
   std::string name{};
   std::string obstacle{};  ///< why the node cannot take a new copy, such as "is down"; empty if it can
   std::uint64_t servers{0};
-  std::string version{};  ///< the node's Muster version; empty unless the node is connected
-  bool is_away{false};    ///< the node is down or drained
+  bool is_away{false};  ///< the node is down or drained
 };
 
 /// Maps each copy's number to its node. The numbers begin at 1, and may have gaps.

@@ -6,7 +6,6 @@
 #include "apps/commands/operate/rollout_follower.hpp"
 #include "muster/base/ascii.hpp"
 #include "muster/base/duration_text.hpp"
-#include "muster/grid/catalog/release.hpp"
 
 namespace muster::apps {
 namespace {
@@ -15,11 +14,7 @@ using operate::field;
 
 std::string obstacle_of(const boost::json::value& node) {
   if (const auto state = field(node, "state"); state != "up") return "is " + state;
-  const auto runs_programs = field(node, "runs_programs");
-  if (runs_programs.empty()) {
-    return "does not report whether it runs programs, because it or the replica is too old; upgrade both";
-  }
-  return runs_programs == "true"
+  return field(node, "runs_programs") == "true"
              ? ""
              : "runs no programs; start its agent with --run-programs, and a certificate made without --no-programs";
 }
@@ -74,41 +69,6 @@ void read_kept_copies(const boost::json::value& node, program_application& kept)
   }
 }
 
-/// Returns why the node's version is too old for the program. Returns an empty string if the version is new enough or
-/// unknown.
-std::string version_obstacle(const known_node& node, const program_template& program) {
-  const auto predates = [&](catalog::release release) {
-    return !node.version.empty() && !catalog::is_at_least(node.version, release);
-  };
-  if (program.has_environment_file() && predates(catalog::release_with::environment_files)) {
-    return "runs a version of Muster that is too old for --env-file";
-  }
-  if (program.has_named_ports() && predates(catalog::release_with::named_ports)) {
-    return "runs a version of Muster that is too old for a named port";
-  }
-  return {};
-}
-
-std::vector<known_node> with_version_obstacles(std::vector<known_node> nodes, const program_template& program) {
-  for (auto& node : nodes) {
-    if (node.obstacle.empty()) node.obstacle = version_obstacle(node, program);
-  }
-  return nodes;
-}
-
-/// Fails if a copy stays on a node that is too old for the program. The command checks this itself, because a master
-/// before 0.5 does not.
-result<void> check_node_versions(const program_application& wanted, const std::vector<known_node>& nodes) {
-  for (const auto& node : nodes) {
-    const auto obstacle = version_obstacle(node, wanted.program);
-    if (obstacle.empty() || std::ranges::count(wanted.copies, node.name, &placed_copies::value_type::second) == 0) {
-      continue;
-    }
-    return fail(errc::incompatible, "node '{}' {}; upgrade it, or leave it out with --on", node.name, obstacle);
-  }
-  return {};
-}
-
 }  // namespace
 
 result<grid_survey> survey_grid(const operate::api_client& grid, const std::string& name) {
@@ -118,19 +78,10 @@ result<grid_survey> survey_grid(const operate::api_client& grid, const std::stri
   grid_survey found{.kept = {name}, .tag = "none"};
   for (const auto& node : nodes->as_array()) {
     found.nodes.push_back({field(node, "name"), obstacle_of(node), node.at("servers").to_number<std::uint64_t>(),
-                           field(node, "version"), /*is_away=*/field(node, "state") != "up"});
+                           /*is_away=*/field(node, "state") != "up"});
     if (!*exists) read_kept_copies(node, found.kept);
   }
   if (const auto read = *exists ? read_deployed(grid, name, found) : result<void>{}; !read) return fail(read.error());
-  // Use newer parameters only if all replicas support them, because any replica may forward the request. Only the
-  // master knows the version of a replica that is down, so ask it too if necessary.
-  const auto replicas = grid.call("GET", {"replicas"});
-  const auto all_run = [&](catalog::release release) {
-    return operate::all_run(replicas, release) ||
-           operate::all_run(grid.call("GET", {"replicas"}, {{"at", "master"}}), release);
-  };
-  if (!all_run(catalog::release_with::application_versions)) found.tag.clear();
-  found.stores_strategies = all_run(catalog::release_with::strategies);
   return found;
 }
 
@@ -159,8 +110,7 @@ result<program_application> plan_application(config::deploy_program command, con
   if (command.copies == 0 || drops_copies) {
     for (const auto& [number, node] : last_copies) out.former_nodes.push_back(node);
   }
-  const auto nodes = with_version_obstacles(found.nodes, out.program);
-  auto placed = place_copies(command, out.program.has_fixed_port(), nodes, last_copies, found.serving);
+  auto placed = place_copies(command, out.program.has_fixed_port(), found.nodes, last_copies, found.serving);
   if (!placed) return fail(placed.error());
   out.copies = *std::move(placed);
   const bool moves_copy = std::ranges::any_of(before.copies, [&](const auto& copy) {
@@ -170,7 +120,7 @@ result<program_application> plan_application(config::deploy_program command, con
   // Implement `--start-first` by giving the copies new server ids. That is enough, because a rollout starts the servers
   // that it adds before it withdraws and stops those that it removes.
   if (command.starts_first && replaces_copies) out.has_second_ids = !before.has_second_ids;
-  return check_node_versions(out, found.nodes).transform([&] { return out; });
+  return out;
 }
 
 result<copies_tally> count_copies(const operate::api_client& grid, const program_application& application) {

@@ -19,11 +19,9 @@ struct grid_survey {
   /// The copies that nodes still have although the master lacks the application. Their program is unknown.
   program_application kept{};
   std::set<int> serving{};  ///< the numbers of the copies that are healthy, or idle and on-demand
-  /// Identifies the deployed version. It is sent as `if-tag`, so that the update fails after a concurrent change. Empty
-  /// if a replica is too old for that.
+  /// Identifies the deployed version. It is sent as `if-tag`, so that the update fails after a concurrent change.
   std::string tag{};
   catalog::update_strategy strategy{};
-  bool stores_strategies{false};  ///< all replicas are new enough to store an update strategy
   std::optional<operate::rollout_target> running_update{};
 };
 

@@ -12,7 +12,6 @@
 #include "muster/grid/catalog/descriptor/slice_types.hpp"
 #include "muster/grid/catalog/encoded_proxy.hpp"
 #include "muster/grid/catalog/registration.hpp"
-#include "muster/grid/catalog/release.hpp"
 #include "muster/grid/catalog/rollout.hpp"
 #include "muster/grid/catalog/rollout_log.hpp"
 #include "muster/grid/catalog/tokens.hpp"
@@ -73,8 +72,8 @@ struct add_application {
 struct sync_application {
   edit_stamp edit;
   std::shared_ptr<const IceGrid::ApplicationDescriptor> descriptor;
-  /// If true, the application starts to keep a history of its versions. The master sets this once all replicas can
-  /// store such a history.
+  /// If true, the application starts to keep a history of its versions. The master always sets this, but the
+  /// stored changes of earlier releases may not.
   bool begins_history{false};
   /// The application's new update strategy; if unset, the current one stays. A change that has a strategy is encoded as
   /// if `begins_history` were true.
@@ -97,7 +96,7 @@ struct remove_application {
 /// Begins or advances an application's rollout. A sync or a removal of the application ends it.
 struct set_rollout {
   std::shared_ptr<const catalog::rollout> rollout;
-  /// The entry for the rollout log. Null if any replica is older than 0.6.0, the first release with that log.
+  /// The entry for the rollout log. Null only in a stored change of a release that had no such log.
   std::shared_ptr<const rollout_record> record{};
 };
 
@@ -115,13 +114,6 @@ struct remove_rollout {
 using change = std::variant<add_object, update_object, remove_object, set_adapter, unset_adapter, remove_adapter,
                             add_application, sync_application, update_application, remove_application, set_rollout,
                             remove_rollout, change_services, put_token, remove_token, record_rollout>;
-
-/// The first release that understands this change. Returns `any_release` if all releases do, or if the change can
-/// succeed only after an earlier change that already required the newer release. It ignores `begins_history` and the
-/// content of descriptors, which the caller must check itself.
-[[nodiscard]] release version_needed_for(const change& change);
-/// Removes the update strategy from a change, so that replicas older than 0.7.0 can decode the change.
-void omit_strategy(change& change);
 
 /// Encodes a change for the log and for other replicas. The first byte is the version of the format, and the second
 /// is the kind of change.

@@ -235,41 +235,4 @@ result<change> decode(byte_view input) {
   return std::move(*decoded);
 }
 
-void omit_strategy(change& proposed) {
-  if (auto* added = std::get_if<add_application>(&proposed)) added->strategy.reset();
-  if (auto* synced = std::get_if<sync_application>(&proposed)) synced->strategy.reset();
-  if (auto* rolled = std::get_if<set_rollout>(&proposed); rolled != nullptr && rolled->rollout->strategy) {
-    auto plain = std::make_shared<rollout>(*rolled->rollout);
-    plain->strategy.reset();
-    rolled->rollout = std::move(plain);
-  }
-}
-
-release version_needed_for(const change& proposed) {
-  if (const auto* added = std::get_if<add_application>(&proposed)) {
-    return added->strategy ? release_with::strategies : any_release;
-  }
-  if (const auto* synced = std::get_if<sync_application>(&proposed)) {
-    return synced->strategy ? release_with::strategies : any_release;
-  }
-  if (std::holds_alternative<put_token>(proposed)) return release_with::tokens;
-  if (const auto* services = std::get_if<change_services>(&proposed)) {
-    if (needs_second_format(services->edit)) return release_with::second_service_format;
-    // Require a release with service discovery only for edits that add a record. Health updates and removals must stay
-    // possible while an older replica is present, because that replica can join only after the last instance is
-    // removed.
-    const auto* judged = std::get_if<judge_adapter>(&services->edit);
-    const bool withdraws = judged != nullptr && judged->verdict == adapter_verdict::dead;
-    return withdraws || std::holds_alternative<register_instance>(services->edit) ? release_with::services
-                                                                                  : any_release;
-  }
-  if (std::holds_alternative<record_rollout>(proposed)) return release_with::rollout_log;
-  if (const auto* rolled = std::get_if<set_rollout>(&proposed)) {
-    if (rolled->rollout->strategy) return release_with::strategies;
-    if (rolled->record) return release_with::rollout_log;
-    return rolled->rollout->stable_time != duration{} ? release_with::stable_time : release_with::rollouts;
-  }
-  return std::holds_alternative<remove_rollout>(proposed) ? release_with::rollouts : any_release;
-}
-
 }  // namespace muster::catalog

@@ -23,7 +23,7 @@ inline constexpr std::size_t agent_instances_max = 10'000;
 
 /// The most checks that an instance or an external host may have, not counting its maintenance check.
 inline constexpr std::size_t checks_max = 16;
-/// The most checks that an agent's host may have. A replica of 0.3.0 accepts only `checks_max`.
+/// The most checks that an agent's host may have.
 inline constexpr std::size_t machine_checks_max = 256;
 
 /// The id of the check that shows the maintenance of an instance, or of the host if `instance_id` is empty.

@@ -89,8 +89,8 @@ inline constexpr std::size_t ended_rollouts_max = 100;
 [[nodiscard]] std::vector<logged_rollout> in_order(const rollout_log& log);
 /// The application's last rollout that is not a restart. Null if there is none.
 [[nodiscard]] const rollout_record* last_update_of(const rollout_log& log, std::string_view application);
-/// The record of the application's unfinished update. Null if there is none, or if no record was stored because a
-/// replica was older than 0.6.0.
+/// The record of the application's unfinished update. Null if there is none, or if a release without a rollout log has
+/// stored the update.
 [[nodiscard]] const rollout_record* open_update_of(const rollout_log& log, std::string_view application);
 /// Returns the record of the application's unfinished update. If no record is stored, builds one from `stored.rollout`.
 /// If there is no such update, returns the record of an unfinished restart of the application's servers, if any.

@@ -53,6 +53,13 @@ result<Record> decode_versioned(std::string_view subject, byte_view input,
   return record;
 }
 
+/// Only these edits are written in the second format. Replicas compare digests of rows, so all must choose alike.
+bool needs_second_format(const service_edit& edit) {
+  if (const auto* added = std::get_if<register_instance>(&edit)) return is_new_record(added->wanted);
+  if (const auto* added = std::get_if<put_check>(&edit)) return is_new_check(added->check);
+  return is_external(edit);
+}
+
 }  // namespace
 
 row row_of(const stored_registration& record) {
@@ -72,12 +79,6 @@ row row_of(const stored_host& record) {
 
 bytes encode_edit(const change_services& change) {
   return encode_versioned(change, second_if(needs_second_format(change.edit)));
-}
-
-bool needs_second_format(const service_edit& edit) {
-  if (const auto* added = std::get_if<register_instance>(&edit)) return is_new_record(added->wanted);
-  if (const auto* added = std::get_if<put_check>(&edit)) return is_new_check(added->check);
-  return is_external(edit);
 }
 
 host_listing listing_of(const hosted& content) {

@@ -12,8 +12,6 @@ namespace muster::catalog {
 [[nodiscard]] row row_of(const withdrawal& record);
 [[nodiscard]] row row_of(const stored_host& record);
 [[nodiscard]] bytes encode_edit(const change_services& change);
-/// Whether the edit uses a feature that Muster 0.2 lacks. All other edits are written in the format that 0.2 reads.
-[[nodiscard]] bool needs_second_format(const service_edit& edit);
 
 /// These functions convert a host and its instances to and from the form in which they are stored and exported.
 /// `listing_of` sorts the instances by id.

@@ -85,7 +85,7 @@ TEST_F(application_history, a_server_more_is_a_version_of_any_other_application)
   EXPECT_THAT(versions(), ElementsAre("1 ann", "2 bob", "3 bob"));
 }
 
-TEST_F(application_history, it_writes_no_row_for_old_replicas_but_never_pauses_once_it_has_begun) {
+TEST_F(application_history, it_writes_no_row_for_the_changes_of_earlier_releases_but_never_pauses_once_it_has_begun) {
   deploy("bob", program("second"), /*begins=*/false);
   EXPECT_EQ(stored_.size(), 1);
   deploy("cid", program("third"));
@@ -128,16 +128,12 @@ TEST_F(application_history, without_a_stored_strategy_it_starts_first_if_its_las
   EXPECT_TRUE(strategy_of(web()).starts_first);
 }
 
-TEST(update_strategies, have_their_golden_bytes_and_can_be_omitted_for_older_replicas) {
+TEST(update_strategies, have_their_golden_bytes) {
   const auto file = tests::golden("strategies-1");
   EXPECT_EQ(std::get<add_application>(decode(file.at("add_with_strategy")).value()).strategy,
             (update_strategy{true, duration{4}, duration{5}}));
   for (const auto& [name, encoded] : file) {
-    auto decoded = decode(encoded).value();
-    EXPECT_EQ(encode(decoded), encoded) << name;
-    EXPECT_EQ(version_needed_for(decoded), release_with::strategies) << name;
-    omit_strategy(decoded);
-    EXPECT_LT(version_needed_for(decoded), release_with::strategies) << name;
+    EXPECT_EQ(encode(decode(encoded).value()), encoded) << name;
   }
 }
 

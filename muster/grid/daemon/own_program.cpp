@@ -89,16 +89,15 @@ bool own_program::has_predecessor() { return std::getenv(successor_variable) != 
 
 bool own_program::is_on_trial() { return std::getenv(trial_variable) != nullptr; }
 
-std::optional<std::set<std::uint16_t>> own_program::ports_of_parent() {
+std::set<std::uint16_t> own_program::ports_of_parent() {
   const char* text = std::getenv(ports_variable);
-  if (text == nullptr) return std::nullopt;
-  std::istringstream words{text};
+  std::istringstream words{text != nullptr ? text : ""};
   return std::set<std::uint16_t>{std::istream_iterator<std::uint16_t>{words}, std::istream_iterator<std::uint16_t>{}};
 }
 
-std::optional<bool> own_program::has_parent_unusable_certificate() {
+bool own_program::has_parent_unusable_certificate() {
   const char* text = std::getenv(certificate_variable);
-  return text != nullptr ? std::optional{*text == '1'} : std::nullopt;
+  return text != nullptr && *text == '1';
 }
 
 std::string own_program::chain_of_parent() {

@@ -4,7 +4,6 @@
 
 #include <cstdint>
 #include <filesystem>
-#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -23,6 +22,7 @@ class own_program {
 
   /// Whether this program was started by a reload (`replace`).
   [[nodiscard]] bool is_successor() const noexcept { return is_successor_; }
+  [[nodiscard]] const std::filesystem::path& path() const noexcept { return path_; }
   /// Whether this is a *trial run*, which `ask` starts to check the configuration before a reload. Call it before the
   /// constructor.
   [[nodiscard]] static bool is_on_trial();
@@ -30,16 +30,13 @@ class own_program {
   /// constructor.
   [[nodiscard]] static bool has_predecessor();
 
-  /// In a trial run before a reload: the TCP ports on which the running daemon listens. Unset if that daemon is release
-  /// 0.4.0.
-  [[nodiscard]] static std::optional<std::set<std::uint16_t>> ports_of_parent();
+  /// In a trial run before a reload: the TCP ports on which the running daemon listens.
+  [[nodiscard]] static std::set<std::uint16_t> ports_of_parent();
 
-  /// In a trial run before a reload: whether the running daemon's certificate is unusable. Unset if that daemon is
-  /// older than release 0.8.0.
-  [[nodiscard]] static std::optional<bool> has_parent_unusable_certificate();
+  /// In a trial run before a reload: whether the running daemon's certificate is unusable.
+  [[nodiscard]] static bool has_parent_unusable_certificate();
 
-  /// In a trial run before a reload: `running_certificate::trusted_chain`. Empty if the running daemon is older than
-  /// release 0.9.0.
+  /// In a trial run before a reload: `running_certificate::trusted_chain`.
   [[nodiscard]] static std::string chain_of_parent();
 
   /// What a trial run needs to know about the certificate that the running daemon uses.

@@ -1,12 +1,10 @@
 #include "muster/grid/deployment/assignments.hpp"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "muster/grid/catalog/descriptor/plan.hpp"
 #include "muster/grid/catalog/descriptor/program_traits.hpp"
-#include "muster/grid/deployment/server_features.hpp"
 
 namespace muster::deployment {
 namespace {
@@ -45,10 +43,7 @@ result<void> check_may_run(const descriptor::server_entry& server, const node_se
                 "another node",
                 server.id, server.node);
   }
-  const auto* missing = missing_feature(server, sessions.version_of(server.node));
-  if (missing == nullptr) return {};
-  return fail(errc::incompatible, "server '{}': node '{}' is too old for the server's {}; upgrade the node", server.id,
-              server.node, missing->name);
+  return {};
 }
 
 }  // namespace
@@ -265,13 +260,7 @@ void assignments::add_server(draft& update, const descriptor::server_entry& serv
     update.expected.failures.push_back(std::move(plan).error().message);
     return;
   }
-  if (old_entry != nullptr) {
-    const auto old_plan = descriptor::make_plan(*old_entry, facts, owner);
-    if (old_plan == plan && !style.is_reviewed) return;
-    if (old_plan && old_plan != plan && !style.is_live && !descriptor::needs_restart(*old_plan, *plan)) {
-      update.to_restart.push_back(&server);
-    }
-  }
+  if (old_entry != nullptr && !style.is_reviewed && descriptor::make_plan(*old_entry, facts, owner) == plan) return;
   if (style.is_reviewed) {
     update.reviewed.push_back(server.id);
     update.is_live[server.id] = style.is_live;
@@ -288,28 +277,13 @@ void assignments::send(const std::string& node, draft update) {
   for (const auto& [server, is_live] : update.is_live) {
     if (is_live) notice.live.push_back(server);
   }
-  const bool knows_restarts = sessions_.version_of(node) >= node_protocol::version_with_restarts;
-  if (knows_restarts && (!notice.live.empty() || !notice.reviewed.empty())) sessions_.send(node, std::move(notice));
-  if (sessions_.version_of(node) >= node_protocol::version_with_members) {
-    auto about = notice_about(message.servers, shared_);
-    if (!about.objects.empty() || !about.disabled.empty()) sessions_.send(node, std::move(about));
-  }
+  if (!notice.live.empty() || !notice.reviewed.empty()) sessions_.send(node, std::move(notice));
+  auto about = notice_about(message.servers, shared_);
+  if (!about.objects.empty() || !about.disabled.empty()) sessions_.send(node, std::move(about));
   auto& in_flight = subscribers_.at(node);
   if (in_flight.size() >= unconfirmed_max) in_flight.pop_front();
   in_flight.push_back({message.number, std::move(update.expected), std::move(update.is_live)});
   sessions_.send(node, std::move(message));
-  if (knows_restarts) return;
-  for (const auto* server : update.to_restart) restart_by_request(*server);
-}
-
-void assignments::restart_by_request(const descriptor::server_entry& server) {
-  const auto* reported = grid_.current().servers.find(server.id);
-  if (reported == nullptr || reported->status.pid == 0) return;
-  // Use request id 0, which no pending request has, so that the replies are ignored.
-  sessions_.send(server.node, node_protocol::request{0, node_protocol::stop_server{server.id}});
-  if (!reported->status.starts_on_demand && reported->status.state != node_protocol::server_state::deactivating) {
-    sessions_.send(server.node, node_protocol::request{0, node_protocol::start_server{server.id}});
-  }
 }
 
 bool assignments::is_pending(const std::string& node, std::uint64_t serial) const {
@@ -335,9 +309,7 @@ void assignments::add_removals(const std::string& node, node_protocol::assignmen
       message.removed.push_back(removal.content);
     }
   }
-  if (!notice.servers.empty() && sessions_.version_of(node) >= node_protocol::removal_notice::since_version) {
-    sessions_.send(node, std::move(notice));
-  }
+  if (!notice.servers.empty()) sessions_.send(node, std::move(notice));
 }
 
 std::optional<confirmation> assignments::handle_applied(const std::string& node,
@@ -345,24 +317,17 @@ std::optional<confirmation> assignments::handle_applied(const std::string& node,
   const auto subscriber = subscribers_.find(node);
   if (subscriber == subscribers_.end()) return std::nullopt;
   auto& in_flight = subscriber->second;
-  const auto last = std::ranges::find(in_flight, applied.number, &unconfirmed_assignment::number);
-  if (last == in_flight.end()) return std::nullopt;
-  const auto first = sessions_.version_of(node) >= node_protocol::version_with_restarts ? last : in_flight.begin();
-  const auto first_number = first->number;
+  const auto assignment = std::ranges::find(in_flight, applied.number, &unconfirmed_assignment::number);
+  if (assignment == in_flight.end()) return std::nullopt;
 
-  confirmation confirmed{.failures = applied.failures};
-  for (auto assignment = first; assignment != std::next(last); ++assignment) {
-    confirmed.changes.extend(assignment->expected.changes);
-    std::ranges::move(assignment->expected.failures, std::back_inserter(confirmed.failures));
-  }
-  in_flight.erase(first, std::next(last));
+  auto confirmed = std::move(assignment->expected);
+  confirmed.failures.insert_range(confirmed.failures.begin(), applied.failures);
+  in_flight.erase(assignment);
   for (const auto& failure : confirmed.failures) {
     shared_.log(event{severity::warning, "server_not_installed"}.with("node", node).with("message", failure));
   }
   if (const auto pending = removals_.find(node); pending != removals_.end()) {
-    std::erase_if(pending->second, [&](const auto& removal) {
-      return removal.assignment_number >= first_number && removal.assignment_number <= applied.number;
-    });
+    std::erase_if(pending->second, [&](const auto& removal) { return removal.assignment_number == applied.number; });
   }
   return confirmed;
 }

@@ -104,8 +104,6 @@ class assignments {
     confirmation expected{};
     live_flags is_live{};
     std::vector<std::string> reviewed{};
-    /// Servers for which only properties have changed, and that must restart to get them.
-    std::vector<const descriptor::server_entry*> to_restart{};
   };
 
   struct unconfirmed_assignment {
@@ -128,9 +126,6 @@ class assignments {
   void add_server(draft& update, const descriptor::server_entry& server,
                   const descriptor::server_entry* old_entry = nullptr, const update_style& style = {});
   void send(const std::string& node, draft update);
-  /// Restarts a server with explicit requests, because a node with protocol version 2 never restarts a server for
-  /// changed properties.
-  void restart_by_request(const descriptor::server_entry& server);
   void remember_missed(const std::string& node, const live_flags& is_live);
   /// Adds the data deletions that the node may now perform to the message. If the message drops servers (takes them off
   /// the node), also sends a `removal_notice` that lists the servers whose deletion is still undecided. Without the

@@ -137,18 +137,6 @@ TEST_F(assignment, delays_a_removal_on_a_reconnected_node_until_the_update_has_s
   EXPECT_EQ(received(node), "!a/");
 }
 
-TEST_F(assignment, delays_a_removal_but_sends_no_removal_notice_to_a_node_of_protocol_version_1) {
-  send_from(node = ++last_link, wire::hello{.newest_version = 1, .incarnation = uuid{{1}}, .facts = {.name = "n"}});
-  send_from(node, wire::report{});
-  send_from(node, wire::subscription{});
-  EXPECT_EQ(take<wire::welcome>(node).at(0).version, 1U);
-  await_outcome(deploy(application_with({{"b"}})));
-  EXPECT_EQ(received(node), "all +a +b -a");
-  EXPECT_TRUE(take<wire::removal_notice>(node).empty());
-  confirm(node);
-  EXPECT_EQ(received(node), "!a/");
-}
-
 TEST_F(assignment, deletes_nothing_on_a_slave_or_across_a_change_of_role_or_term) {
   replica.accepts_changes = false;
   publish();

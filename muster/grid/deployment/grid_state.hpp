@@ -13,26 +13,23 @@ namespace muster::deployment {
 /// A node that has a session with this replica and has reported its servers.
 struct active_node final : catalog::counted<active_node> {
   active_node(descriptor::node_facts in_facts, std::string in_address, const node_protocol::load_averages& in_load,
-              std::optional<node_protocol::node_condition> in_condition = {}, std::optional<bool> in_runs_programs = {},
-              bool in_may_run_programs = true, std::uint32_t in_protocol_version = node_protocol::version_newest)
+              node_protocol::node_condition in_condition = {}, bool in_runs_programs = true,
+              bool in_may_run_programs = true)
       : facts{std::move(in_facts)},
         address{std::move(in_address)},
         load{in_load},
         condition{std::move(in_condition)},
         runs_programs{in_runs_programs},
-        may_run_programs{in_may_run_programs},
-        protocol_version{in_protocol_version} {}
+        may_run_programs{in_may_run_programs} {}
 
   [[nodiscard]] std::string_view id() const noexcept { return facts.name; }
 
   descriptor::node_facts facts;
   std::string address;  ///< the network address from which the node has connected
   node_protocol::load_averages load;
-  /// The node's version and health. A node of release 0.1.0 does not report them.
-  std::optional<node_protocol::node_condition> condition;
-  std::optional<bool> runs_programs;  ///< nullopt for nodes up to release 0.2.0
-  bool may_run_programs{true};        ///< whether the node's certificate allows it to run programs
-  std::uint32_t protocol_version;
+  node_protocol::node_condition condition;  ///< the node's version and health
+  bool runs_programs;
+  bool may_run_programs;  ///< whether the node's certificate allows it to run programs
 };
 
 struct reported_server final : catalog::counted<reported_server> {
@@ -61,8 +58,7 @@ using reported_server_map = catalog::persistent_map<catalog::by_id<reported_serv
 /// The nodes and their servers, as one replica knows them at one moment. Copies are cheap, and any thread may read one.
 struct grid_state {
   catalog::persistent_map<catalog::by_id<active_node>> nodes;
-  /// The nodes that have been active since this replica started. An entry is updated only when the node's protocol
-  /// version changes.
+  /// The nodes that have been active since this replica started. An entry is never updated.
   catalog::persistent_map<catalog::by_id<active_node>> seen_nodes;
   /// The servers that active nodes have reported. A server is listed only if its application deploys it on the node
   /// that has reported it.
@@ -79,7 +75,7 @@ struct grid_state {
   /// For each node with a session, the changes that the node has seen and this replica lacks.
   catalog::named_map<std::shared_ptr<const node_protocol::missing_changes>> missing_changes;
   /// For each node with a session, the revocations that it has stored. A list that equals `revoked` shares that
-  /// pointer. If there are revocations and the node is too old to enforce them, its entry is null.
+  /// pointer.
   catalog::named_map<std::shared_ptr<const trust::revocations>> stored_revocations;
   std::shared_ptr<const trust::revocations> revoked;  ///< this replica's revocations when a node last confirmed its own
   catalog::named_map<node_protocol::usage_report> usage;  ///< the latest report of each node with a session

@@ -52,8 +52,7 @@ void grid_state_builder::expect(const std::string& node) {
 }
 
 void grid_state_builder::handle_opened(const connecting_node& node) {
-  nodes_.emplace(node.name(),
-                 connected_node{node.hello.facts, node.origin, sanitize_load(node.hello.load), node.version()});
+  nodes_.emplace(node.name(), connected_node{node.hello.facts, node.origin, sanitize_load(node.hello.load)});
   // Start waiting for the node's report, unless the node has recently connected without sending one. A node that
   // rejects this replica keeps reconnecting, and restarting the wait each time would hide that the node is missing.
   const auto [call, is_first] = unreported_.insert_or_assign(node.name(), shared_.now + shared_.settings.note_lifetime);
@@ -138,12 +137,6 @@ void grid_state_builder::handle_revocations(const std::string& node, trust::revo
                                             : std::make_shared<const trust::revocations>(std::move(stored)));
 }
 
-void grid_state_builder::handle_revoked_changed() {
-  for (const auto& [name, node] : nodes_) {
-    if (node.protocol_version < node_protocol::version_with_revocations) update_node(name);
-  }
-}
-
 void grid_state_builder::handle_rival(const std::string& node, const std::string& text) {
   set_note(current_.rivals, rivalry_ends_, node, text);
 }
@@ -206,17 +199,10 @@ void grid_state_builder::update_node(const std::string& name) {
   auto& node_activities = current_.activity.nodes;
   if (const auto found = nodes_.find(name); found != nodes_.end() && found->second.has_reported) {
     const auto& node = found->second;
-    const auto record =
-        make_record<active_node>(node.facts, node.origin.address, node.load, node.condition, node.runs_programs,
-                                 node.origin.certificate.may_run_programs, node.protocol_version);
+    const auto record = make_record<active_node>(node.facts, node.origin.address, node.load, node.condition,
+                                                 node.runs_programs, node.origin.certificate.may_run_programs);
     current_.nodes.set(record);
-    if (node.protocol_version < node_protocol::version_with_revocations && shared_.revoked &&
-        !shared_.revoked->empty()) {
-      current_.stored_revocations.put(name, nullptr);
-    }
-    const auto* seen = current_.seen_nodes.find(name);
-    if (seen != nullptr ? seen->protocol_version != node.protocol_version
-                        : current_.seen_nodes.size() < shared_.settings.nodes_max) {
+    if (current_.seen_nodes.find(name) == nullptr && current_.seen_nodes.size() < shared_.settings.nodes_max) {
       current_.seen_nodes.set(record);
     }
     const auto presence = node.is_silent ? node_presence::silent : node_presence::responsive;

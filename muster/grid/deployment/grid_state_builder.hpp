@@ -36,8 +36,6 @@ class grid_state_builder {
   void handle_missing_changes(const std::string& node, node_protocol::missing_changes missing);
   /// Records which revocations the node has stored.
   void handle_revocations(const std::string& node, trust::revocations stored);
-  /// Updates the entries of nodes that are too old to enforce revocations. Call it when the revocations have changed.
-  void handle_revoked_changed();
   void handle_rival(const std::string& node, const std::string& text);
   void handle_applications_changed();
   /// Records that a client session has allocated or released the server.
@@ -65,10 +63,9 @@ class grid_state_builder {
     descriptor::node_facts facts;
     trust::peer origin;
     node_protocol::load_averages load;
-    std::uint32_t protocol_version{0};
     reported_server_map servers{};
-    std::optional<node_protocol::node_condition> condition{};
-    std::optional<bool> runs_programs{};
+    node_protocol::node_condition condition{};
+    bool runs_programs{true};
     bool has_reported{false};
     bool is_silent{false};
   };

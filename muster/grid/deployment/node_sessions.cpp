@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "muster/base/duration_text.hpp"
+#include "muster/base/release.hpp"
 
 namespace muster::deployment {
 namespace {
@@ -30,6 +31,11 @@ bool asks_for_pong(const node_protocol::to_node& message) {
 void node_sessions::handle_hello(connecting_node node) {
   if (node_names_.contains(node.link)) {
     close_link(node.link, "the node broke the protocol by sending a second hello");
+    return;
+  }
+  if (const auto known = incompatible_.find(node.name());
+      known != incompatible_.end() && known->second.incarnation == node.hello.incarnation) {
+    send_refusal(node.link, known->second.reason);
     return;
   }
   if (auto allowed = check_hello(node.hello); !allowed) {
@@ -63,20 +69,21 @@ void node_sessions::handle_hello(connecting_node node) {
 }
 
 result<void> node_sessions::check_hello(const node_protocol::hello& hello) const {
-  using node_protocol::version_newest;
-  using node_protocol::version_oldest;
   const auto& replica = shared_.settings.replica_name;
-  if (std::max(hello.oldest_version, version_oldest) > std::min(hello.newest_version, version_newest)) {
-    return fail(
-        errc::incompatible,
-        "the node speaks protocol versions {} to {}, and replica '{}' speaks {} to {}: upgrade the older program",
-        hello.oldest_version, hello.newest_version, replica, version_oldest, version_newest);
-  }
   if (hello.facts.name.empty() || bytes_of(hello.facts) > facts_bytes_max) {
     return fail(errc::invalid_argument,
                 "the node was rejected, because its name is empty, or its name and machine details exceed {} bytes; "
                 "check IceGrid.Node.Name",
                 facts_bytes_max);
+  }
+  if (hello.newest_version < node_protocol::version_oldest) {
+    return fail(old_peer_refusal(hello.facts.name, node_protocol::releases_before_oldest_version));
+  }
+  if (hello.oldest_version > node_protocol::version_newest) {
+    return fail(
+        errc::incompatible,
+        "node '{}' needs version {} of the protocol, and replica '{}' speaks only up to {}; upgrade the replica",
+        hello.facts.name, hello.oldest_version, replica, node_protocol::version_newest);
   }
   if (!shared_.replica.is_serving) return fail(errc::unavailable, "replica '{}' is starting or stopping", replica);
   if (sessions_.size() >= shared_.settings.nodes_max && !sessions_.contains(hello.facts.name)) {
@@ -92,8 +99,9 @@ void node_sessions::open_session(connecting_node node) {
   const auto name = node.name();
   if (sessions_.empty()) next_ping_ = shared_.now + ping_interval();
   node_names_[node.link] = name;
-  shared_.send(node.link, node_protocol::welcome{node.version(), shared_.settings.replica_name,
-                                                 shared_.settings.session_timeout, status_for(node)});
+  const auto version = std::min(node.hello.newest_version, node_protocol::version_newest);
+  shared_.send(node.link, node_protocol::welcome{version, shared_.settings.replica_name,
+                                                 shared_.settings.session_timeout, shared_.replica.status});
   send_revocations(node);
   send_members(node);
   if (shared_.settings.logs_nodes) {
@@ -111,9 +119,16 @@ void node_sessions::refuse(const connecting_node& node, error reason) {
                     .with("address", node.origin.address)
                     .with("message", reason.message));
   }
-  shared_.send(node.link, node_protocol::refusal{std::move(reason)});
-  shared_.effects.links_to_close.push_back(node.link);
-  node_names_.erase(node.link);
+  if (reason.code == errc::incompatible) {
+    if (incompatible_.size() >= shared_.settings.nodes_max) incompatible_.clear();
+    incompatible_[node.name()] = {node.hello.incarnation, reason};
+  }
+  send_refusal(node.link, std::move(reason));
+}
+
+void node_sessions::send_refusal(node_protocol::link_id link, error reason) {
+  shared_.send(link, node_protocol::refusal{std::move(reason)});
+  shared_.effects.links_to_close.push_back(link);
 }
 
 // --- Liveness ---
@@ -148,6 +163,7 @@ void node_sessions::handle_pong(const std::string& node) {
       node, fmt::format("node '{}' runs on host '{}', so a second node with the same name on host '{}' ({}) was "
                         "refused; give the second node another name",
                         node, peer.node.hello.facts.hostname, rival.hello.facts.hostname, rival.origin.address));
+  node_names_.erase(rival.link);
   challenges_.erase(pending_challenge);
 }
 
@@ -212,14 +228,8 @@ void node_sessions::send(const std::string& node, node_protocol::to_node message
   shared_.send(peer.node.link, std::move(message));
 }
 
-node_protocol::replica_status node_sessions::status_for(const connecting_node& node) const {
-  auto status = shared_.replica.status;
-  if (node.version() < node_protocol::version_with_members) status.terms.clear();
-  return status;
-}
-
 void node_sessions::broadcast_status() {
-  for (const auto& [name, peer] : sessions_) send(name, status_for(peer.node));
+  for (const auto& [name, peer] : sessions_) send(name, shared_.replica.status);
 }
 
 void node_sessions::broadcast_members() {
@@ -227,7 +237,7 @@ void node_sessions::broadcast_members() {
 }
 
 void node_sessions::send_members(const connecting_node& node) {
-  if (shared_.replica.members.empty() || node.version() < node_protocol::version_with_members) return;
+  if (shared_.replica.members.empty()) return;
   shared_.send(node.link, node_protocol::member_list{shared_.replica.members});
 }
 
@@ -236,7 +246,7 @@ void node_sessions::broadcast_revocations() {
 }
 
 void node_sessions::send_revocations(const connecting_node& node) {
-  if (!shared_.revoked || node.version() < node_protocol::version_with_revocations) return;
+  if (!shared_.revoked) return;
   shared_.send(node.link, node_protocol::revocation_list{*shared_.revoked});
 }
 
@@ -253,6 +263,12 @@ void node_sessions::handle_closed(node_protocol::link_id link) {
 void node_sessions::close_link(node_protocol::link_id link, std::string_view reason) {
   shared_.effects.links_to_close.push_back(link);
   forget_link(link, reason);
+}
+
+void node_sessions::expel(const std::string& node, const error& reason) {
+  const auto& refused = sessions_.at(node).node;
+  refuse(refused, reason);
+  forget_link(refused.link, "the node was refused");
 }
 
 void node_sessions::close_all(std::string_view reason) {

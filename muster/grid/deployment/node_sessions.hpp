@@ -1,6 +1,5 @@
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -18,10 +17,6 @@ struct connecting_node {
   node_protocol::hello hello;
 
   [[nodiscard]] const std::string& name() const noexcept { return hello.facts.name; }
-  /// The version of the protocol that the node's session uses.
-  [[nodiscard]] std::uint32_t version() const noexcept {
-    return std::min(hello.newest_version, node_protocol::version_newest);
-  }
 };
 
 /// A replica's sessions with the grid's nodes, the daemons that start servers. It admits nodes, pings them, and ends
@@ -56,12 +51,12 @@ class node_sessions {
   void broadcast_revocations();
   /// Closes the link and ends its session.
   void close_link(node_protocol::link_id link, std::string_view reason);
+  /// Ends the session of a node whose report shows that its release is too old, and refuses that process from now on.
+  void expel(const std::string& node, const error& reason);
   void close_all(std::string_view reason);
 
   /// The description of the node's machine. The node must have a session.
   [[nodiscard]] const descriptor::node_facts& facts_of(const std::string& node) const;
-  /// The protocol version of the node's session, which must exist.
-  [[nodiscard]] std::uint32_t version_of(const std::string& node) const { return sessions_.at(node).node.version(); }
   /// The node's network address and certificate. The node must have a session.
   [[nodiscard]] const trust::peer& origin_of(const std::string& node) const { return sessions_.at(node).node.origin; }
   [[nodiscard]] instant next_deadline() const noexcept;
@@ -86,12 +81,18 @@ class node_sessions {
     instant deadline{};
   };
 
+  /// A node process that was refused for its release. It keeps calling, and gets the same answer without a log event.
+  struct incompatible_process {
+    uuid incarnation{};
+    error reason{};
+  };
+
   [[nodiscard]] result<void> check_hello(const node_protocol::hello& hello) const;
   void open_session(connecting_node node);
-  [[nodiscard]] node_protocol::replica_status status_for(const connecting_node& node) const;
   void send_members(const connecting_node& node);
   void send_revocations(const connecting_node& node);
   void refuse(const connecting_node& node, error reason);
+  void send_refusal(node_protocol::link_id link, error reason);
   void forget_link(node_protocol::link_id link, std::string_view reason);
   void end_session(const std::string& node, std::string_view reason);
   void ping_all();
@@ -101,6 +102,7 @@ class node_sessions {
   observer& observer_;
   by_name<session> sessions_;
   by_name<challenge> challenges_;  ///< by node name; every such node also has an entry in `sessions_`
+  by_name<incompatible_process> incompatible_;
   /// The node name for each link, including the links of processes that claim a name that is in use.
   std::map<node_protocol::link_id, std::string> node_names_;
   instant next_ping_{};

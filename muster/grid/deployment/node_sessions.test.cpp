@@ -13,6 +13,41 @@ TEST_F(node_session, uses_the_newest_common_version_or_is_refused) {
   EXPECT_EQ(closed, std::set<link_number>{2});
 }
 
+struct node_of_an_old_release : tracker_fixture {
+  link_number send_hello_of(std::uint8_t process, std::uint32_t newest_version) {
+    send_from(++last_link,
+              wire::hello{.newest_version = newest_version, .incarnation = uuid{{process}}, .facts = {.name = "n"}});
+    return last_link;
+  }
+  void expect_refusal(link_number link, const std::string& version) {
+    EXPECT_EQ(take<wire::refusal>(link).at(0).reason.message,
+              "'n' runs Muster " + version + "; this release needs 0.9.0 or later. Upgrade it to 0.9.0 first.");
+    EXPECT_TRUE(closed.contains(link));
+    EXPECT_TRUE(last_grid_state.nodes.empty());
+  }
+};
+
+TEST_F(node_of_an_old_release, is_refused_by_its_protocol_version_and_logged_once) {
+  expect_refusal(send_hello_of(/*process=*/1, /*newest_version=*/8), "0.7.0 or earlier");
+  EXPECT_THAT(std::exchange(log, {}), HasSubstr("node_refused"));
+  expect_refusal(send_hello_of(/*process=*/1, /*newest_version=*/8), "0.7.0 or earlier");
+  EXPECT_EQ(log, "");
+}
+
+TEST_F(node_of_an_old_release, is_refused_by_its_report_until_it_is_upgraded) {
+  const auto first = send_hello_of(/*process=*/1, /*newest_version=*/9);
+  send_from(first, wire::report{.node = {.daemon = {.version = "0.8.0"}}});
+  expect_refusal(first, "0.8.0");
+  EXPECT_THAT(std::exchange(log, {}), HasSubstr("node_refused"));
+  expect_refusal(send_hello_of(/*process=*/1, /*newest_version=*/9), "0.8.0");
+  EXPECT_EQ(log, "");
+
+  const auto upgraded = send_hello_of(/*process=*/2, /*newest_version=*/9);
+  EXPECT_EQ(take<wire::welcome>(upgraded).at(0).version, 9U);
+  send_from(upgraded, wire::report{.node = {.daemon = {.version = "0.9.0"}}});
+  EXPECT_EQ(last_grid_state.nodes.size(), 1U);
+}
+
 TEST_F(node_session, is_unavailable_before_the_replica_serves_and_after_it_stops) {
   replica.is_serving = false;
   restart();

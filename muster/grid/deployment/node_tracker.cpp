@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "muster/base/release.hpp"
+
 namespace muster::deployment {
 namespace {
 
@@ -91,7 +93,6 @@ void node_tracker::handle_applications_changed(const replica_state& previous) {
 void node_tracker::set_revocations(const trust::revocations& list) {
   shared_.revoked = std::make_shared<const trust::revocations>(list);
   sessions_.broadcast_revocations();
-  grid_.handle_revoked_changed();
 }
 
 void node_tracker::handle_stop(instant now) {
@@ -132,8 +133,7 @@ void node_tracker::handle_message(node_protocol::link_id link, trust::peer origi
       rollouts_.handle_confirmation(*node, *confirmed);
     }
   } else if (auto* data = std::get_if<node_protocol::agent_data>(&message)) {
-    shared_.effects.for_agents.push_back(
-        {session_kind::data, link, *node, std::move(data->content), sessions_.version_of(*node)});
+    shared_.effects.for_agents.push_back({session_kind::data, link, *node, std::move(data->content)});
   } else if (const auto* complaint = std::get_if<node_protocol::complaint>(&message)) {
     grid_.handle_complaint(*node, complaint->text);
   } else if (auto* missing = std::get_if<node_protocol::missing_changes>(&message)) {
@@ -153,14 +153,16 @@ void node_tracker::handle_message(node_protocol::link_id link, trust::peer origi
 }
 
 void node_tracker::handle_report(node_protocol::link_id link, const std::string& node, node_protocol::report report) {
+  if (const auto recent = check_peer_release(node, report.node.daemon.version); !recent) {
+    return sessions_.expel(node, recent.error());
+  }
   const bool is_first_report = grid_.current().nodes.find(node) == nullptr;
   const auto& origin = sessions_.origin_of(node);
   if (!origin.certificate.may_run_programs) {
     report.runs_programs = false;
     report.servers.clear();
   }
-  // An old node does not report `runs_programs`, and always runs programs.
-  if (is_first_report) shared_.effects.news.push_back({node, origin, report.runs_programs.value_or(true)});
+  if (is_first_report) shared_.effects.news.push_back({node, origin, report.runs_programs});
   if (const auto outcome = grid_.handle_report(node, std::move(report)); !outcome) {
     shared_.log(event{severity::warning, "node_refused"}.with("node", node).with("message", outcome.error().message));
     sessions_.close_link(link, outcome.error().message);

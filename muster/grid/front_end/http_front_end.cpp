@@ -144,14 +144,10 @@ void http_front_end::serve(const std::shared_ptr<os::http_exchange>& exchange, c
   const auto needs = api::needs_of(asked, replica_.settings.replica_name);
   const bool is_promotion = needs.kind == api::route_kind::promotion;
   const auto successor = is_promotion ? api::replica_named_by(asked) : "";
-  const bool prefers_master =
-      is_promotion || (needs.kind == api::route_kind::disruption && state->check_master_runs(needs.since));
+  const bool prefers_master = is_promotion || needs.kind == api::route_kind::disruption;
   const bool is_for_master = needs.kind == api::route_kind::change || (prefers_master && !state->master_name.empty());
   const bool is_for_successor = !successor.empty() && successor != replica_.settings.replica_name;
   if ((is_for_master || is_for_successor) && state->role == replication::role::slave) {
-    const auto understood =
-        state->check_master_runs(sender.is_root ? catalog::release_with::forwarded_root_requests : needs.since);
-    if (!understood) return responder_of(exchange)(api::to_response(understood.error()));
     return to_master_(sender, asked, responder_of(exchange));
   }
   api::handle(replica_, requester_of(user.name, sender), user.right, asked, responder_of(exchange));

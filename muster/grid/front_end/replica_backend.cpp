@@ -31,12 +31,7 @@ std::shared_ptr<const services::snapshot> replica_backend::current() {
 
 void replica_backend::confirm(const api::responder& done) {
   if (replica_.service.current()->role == replication::role::master) return confirm_as_master(done);
-  // If the master is too old for consistent reads, treat its rejection of this request as a confirmation. A master
-  // answers only active slaves, so even its rejection proves that this slave has every acknowledged change.
-  const bool refusal_confirms = !replica_.service.current()->check_master_runs(catalog::release_with::consistent_reads);
-  to_master_(/*sender=*/{}, {"GET", "/v1/status/leader"}, [done, refusal_confirms](const api::response& answer) {
-    done(refusal_confirms && answer.status <= 403 ? api::response{} : answer);
-  });
+  to_master_(/*sender=*/{}, {"GET", "/v1/status/leader"}, done);
 }
 
 void replica_backend::confirm_as_master(const api::responder& done) const {
@@ -52,12 +47,10 @@ void replica_backend::reload(const api::responder& done) {
 
 void replica_backend::administer(const api::credentials& sender, const std::string& user, api::request asked,
                                  const api::responder& done) {
-  const auto state = replica_.service.current();
-  if (state->role == replication::role::master) {
+  if (replica_.service.current()->role == replication::role::master) {
     return api::handle(replica_, api::requester_of(user, sender), api::right::admin, asked, done);
   }
-  const auto understood = state->check_master_runs(api::needs_of(asked).since);
-  understood ? to_master_(sender, asked, done) : done(api::to_response(understood.error()));
+  to_master_(sender, asked, done);
 }
 
 void replica_backend::edit(const api::credentials& sender, const std::string& user, api::request asked,
@@ -81,13 +74,7 @@ void replica_backend::take_forwarded(const registry::requester& caller, const ap
 
 void replica_backend::forward(const api::credentials& sender, const api::request& asked,
                               const catalog::service_edit& wanted, const api::responder& done) const {
-  const auto current = replica_.service.current();
-  const auto needed =
-      needs_second_format(wanted) ? catalog::release_with::second_service_format : catalog::release_with::services;
-  if (const auto understood = current->check_master_runs(needed); !understood) {
-    return done(consul::refusal_of(understood.error()));
-  }
-  if (!services::is_renewal(current->view.state, wanted)) return to_master_(sender, asked, done);
+  if (!services::is_renewal(replica_.service.current()->view.state, wanted)) return to_master_(sender, asked, done);
   // Answers a TTL renewal without the master. The renewal succeeds if the master is down, because the next master
   // grants a full TTL. It fails if this replica is partitioned from a live master, which would let the check expire.
   // Answering twice is harmless: an exchange sends only its first response.

@@ -121,7 +121,7 @@ TEST(hanging_files, the_files_of_one_server_do_not_mark_the_disk_of_the_whole_no
   node.hanging_step = "spawn";
   node.assign(test_plan(activation_mode::always));
   node.advance_time(2 * disk_timeout);
-  EXPECT_FALSE(node.sent<report>(node.link).back().node.value().daemon.has_failing_disk());
+  EXPECT_FALSE(node.sent<report>(node.link).back().node.daemon.has_failing_disk());
 }
 
 TEST(hanging_files, a_verdict_waits_only_2_s_for_the_output_even_if_the_server_keeps_crashing) {

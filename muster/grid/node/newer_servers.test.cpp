@@ -243,10 +243,10 @@ TEST(a_host_that_hangs, is_reported_as_a_failing_disk) {
   node.core.handle_message(node.link, assignment{.is_complete = true, .servers = {test_plan()}}, node.now);
   const auto unanswered = node.core.poll_ready(node.now).actions;
   node.advance_time(disk_timeout);
-  EXPECT_TRUE(node.sent<report>(node.link).back().node.value().daemon.has_failing_disk());
+  EXPECT_TRUE(node.sent<report>(node.link).back().node.daemon.has_failing_disk());
   for (const auto& action : unanswered) node.core.handle_action_done({action.server, action.ticket}, node.now);
   node.turn();
-  EXPECT_FALSE(node.sent<report>(node.link).back().node.value().daemon.has_failing_disk());
+  EXPECT_FALSE(node.sent<report>(node.link).back().node.daemon.has_failing_disk());
 }
 
 }  // namespace

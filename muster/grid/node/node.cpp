@@ -151,7 +151,6 @@ void node::receive(link_id link, node_protocol::assignment& message) {
   const auto own = message.is_complete ? own_plans(servers_, plans_, node_settings) : std::map<std::string, own_plan>{};
   const auto kept = keep_newer_servers(message, *source, own, node_settings, grid_);
   if (!source->is_stale) grid_.note_plans(message.servers, about.objects);
-  const bool are_all_live = sessions_.version_of(link) < node_protocol::version_with_restarts;
   std::set<std::string> live{notice.live.begin(), notice.live.end()};
   std::set<std::string> reviewed{notice.reviewed.begin(), notice.reviewed.end()};
   std::set<std::string> changed;
@@ -188,7 +187,7 @@ void node::receive(link_id link, node_protocol::assignment& message) {
     const auto& id = configured_plan->id;
     dropped.erase(id);
     if (disabled.contains(id)) modify_server(id).disable_at_once();
-    const bool is_live = are_all_live || live.contains(id);
+    const bool is_live = live.contains(id);
     modify_server(id).assign(configured_plan, is_live || !has_new_properties);
     if (reviewed.contains(id)) modify_server(id).review(is_live);
   }
@@ -297,9 +296,7 @@ void node::handle_reload_refused(std::string reason, instant now) {
 
 void node::handle_usage(const node_protocol::usage_report& usage, instant now) {
   shared_.now = now;
-  for (const auto link : sessions_.open_links()) {
-    if (sessions_.version_of(link) >= node_protocol::version_with_usage) shared_.answers.push_back({link, usage});
-  }
+  for (const auto link : sessions_.open_links()) shared_.answers.push_back({link, usage});
 }
 
 void node::receive(link_id link, const node_protocol::request& message) {
@@ -354,7 +351,6 @@ void node::handle_reload(instant now) {
   if (shared_.is_stopping || reload_deadline_ != instant_never) return;
   reload_deadline_ = now + std::chrono::seconds{1};
   for (const auto link : sessions_.open_links()) {
-    if (sessions_.version_of(link) < node_protocol::version_with_conditions) continue;
     shared_.effects.messages.push_back({link, node_protocol::reload_notice{}});
     notified_links_.push_back(link);
   }
@@ -430,8 +426,7 @@ void node::settle_assignments() {
   }
   for (auto& assignment : std::exchange(assignments_, {})) {
     if (!sessions_.has_link(assignment.link)) continue;
-    const bool keeps_order = sessions_.version_of(assignment.link) < node_protocol::version_with_restarts;
-    if (!assignment.unsettled_servers.empty() || (keeps_order && !assignments_.empty())) {
+    if (!assignment.unsettled_servers.empty()) {
       assignments_.push_back(std::move(assignment));
     } else {
       shared_.answers.push_back({assignment.link, std::move(assignment.answer)});
@@ -441,7 +436,7 @@ void node::settle_assignments() {
 }
 
 void node::send_reports() {
-  node_protocol::report changes;
+  node_protocol::report changes{.runs_programs = shared_.settings.runs_programs};
   for (const auto& id : std::exchange(dirty_servers_, {})) {
     auto& record = servers_.at(id);
     const auto status = record.life_cycle.status();
@@ -463,23 +458,16 @@ void node::send_reports() {
   // A replica treats the node as active from its first report on. So send no report until the node knows its servers.
   if (!sessions_.has_assignment()) return;
   auto links = sessions_.open_links();
-  node_protocol::node_condition condition{condition_, shared_.drained_at.has_value(), reload_refusal_};
+  changes.node = {condition_, shared_.drained_at.has_value(), reload_refusal_};
   if (shared_.now >= host_.stuck_at() && !condition_.has_failing_disk()) {
-    condition.daemon.disk = {node_protocol::disk_fault::failing,
-                             "the node is stuck in writing its state files; check the disk of its data directory"};
+    changes.node.daemon.disk = {node_protocol::disk_fault::failing,
+                                "the node is stuck in writing its state files; check the disk of its data directory"};
   }
-  const bool has_new_condition = std::exchange(reported_condition_, condition) != condition;
+  const bool has_new_condition = std::exchange(reported_condition_, changes.node) != changes.node;
   for (const auto link : links) {
-    const auto version = sessions_.version_of(link);
-    changes.node = version >= node_protocol::version_with_conditions ? std::optional{condition} : std::nullopt;
-    if (changes.node && version < node_protocol::version_with_reload_refusal) changes.node->reload_refusal.clear();
-    changes.runs_programs =
-        version >= node_protocol::version_with_agents ? std::optional{shared_.settings.runs_programs} : std::nullopt;
-    changes.has_warnings = version >= node_protocol::version_with_warnings;
-    changes.has_ends = version >= node_protocol::version_with_usage;
     if (!std::ranges::contains(reported_links_, link)) {
-      shared_.effects.messages.push_back({link, node_protocol::report{statuses(), changes.node, changes.runs_programs,
-                                                                      changes.has_warnings, changes.has_ends}});
+      shared_.effects.messages.push_back(
+          {link, node_protocol::report{statuses(), changes.node, changes.runs_programs}});
     } else if (!changes.servers.empty() || has_new_condition) {
       shared_.effects.messages.push_back({link, changes});
     }

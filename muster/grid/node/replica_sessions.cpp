@@ -6,6 +6,8 @@
 
 #include <fmt/ranges.h>
 
+#include "muster/base/release.hpp"
+
 namespace muster::grid_node {
 namespace {
 
@@ -75,10 +77,7 @@ void replica_sessions::handle_traffic(link_id link) {
   peer.deadline = peer.session_timeout == duration{} ? instant_never : shared_.now + peer.session_timeout;
   note_silence(peer);  // check for silence first: its deadline may have passed while this process was paused
   if (std::exchange(peer.is_silent, false)) shared_.tell_agent({session_kind::responsive, link});
-  // Do not watch older replicas for silence, because they may ping less often.
-  if (peer.version >= node_protocol::version_with_agents) {
-    peer.silent_at = shared_.now + node_protocol::replica_silence_max;
-  }
+  peer.silent_at = shared_.now + node_protocol::replica_silence_max;
 }
 
 void replica_sessions::note_silence(replica& peer) {
@@ -97,12 +96,11 @@ void replica_sessions::handle(link_id link, const node_protocol::refusal& messag
 
 void replica_sessions::handle(link_id link, const node_protocol::welcome& message) {
   auto& peer = replica_of(link);
-  if (message.version < node_protocol::version_oldest || message.version > node_protocol::version_newest) {
-    return close(peer, fmt::format("the replica chose version {} of the protocol, which this node does not support; "
-                                   "upgrade the older of the two",
+  if (message.version < node_protocol::version_oldest) return refuse_old_replica(peer, message.replica);
+  if (message.version > node_protocol::version_newest) {
+    return close(peer, fmt::format("the replica chose version {} of the protocol, which this node has not offered",
                                    message.version));
   }
-  peer.version = message.version;
   peer.name = message.replica;
   if (is_stranger(message.status) && !follow_stranger(peer, message)) return;
   peer.status = message.status;
@@ -118,18 +116,20 @@ void replica_sessions::handle(link_id link, const node_protocol::welcome& messag
   warn_at_.reset();
   if (!master_wait_deadline_) master_wait_deadline_ = shared_.now + master_wait_timeout;
   shared_.effects.events.push_back(event{severity::info, "session_opened"}.with("replica", peer.name));
-  if (peer.version >= node_protocol::version_with_agents) {
-    shared_.tell_agent({session_kind::opened, link, peer.name, /*content=*/{}, peer.version});
-  } else if (shared_.settings.is_agent) {
-    shared_.effects.events.push_back(event{severity::warning, "replica_too_old"}
-                                         .with("replica", peer.name)
-                                         .with("message",
-                                               "the replica is too old to support agents, so it does not list this "
-                                               "agent's services; upgrade the replica"));
-  }
+  shared_.tell_agent({session_kind::opened, link, peer.name});
   if (complained_about_.erase(peer.name) != 0) complain(/*text=*/{});
   handle_traffic(link);
   handle(link, message.status);
+}
+
+void replica_sessions::refuse_old_replica(replica& peer, const std::string& name) {
+  const auto reason = old_peer_refusal(name, node_protocol::releases_before_oldest_version).message;
+  if (std::exchange(peer.logged_failure, reason) != reason) {
+    shared_.effects.events.push_back(
+        event{severity::warning, "replica_too_old"}.with("replica", name).with("message", reason));
+  }
+  close(peer, reason);
+  peer.deadline = shared_.now + retry_delay_after_refusal;
 }
 
 void replica_sessions::handle(link_id link, const node_protocol::replica_status& message) {
@@ -211,8 +211,7 @@ void replica_sessions::advance() {
     note_silence(peer);
     if (shared_.now < peer.deadline) continue;
     if (peer.link) {
-      close(peer, peer.is_open ? "the replica has stopped responding"
-                               : "the replica does not answer, or is too old to support nodes");
+      close(peer, peer.is_open ? "the replica has stopped responding" : "the replica does not answer");
     } else if (is_worth_trying(endpoints, peer)) {
       peer.is_found = peer.is_just_lost = false;
       peer.link = link_id{++last_link_};
@@ -367,9 +366,7 @@ bool replica_sessions::dismiss_if_stale_copy(replica& peer) {
 }
 
 void replica_sessions::complain_about(const replica& peer, const std::string& text) {
-  if (!peer.is_open && peer.version >= node_protocol::version_with_members) {
-    shared_.effects.messages.push_back({*peer.link, node_protocol::complaint{text}});
-  }
+  if (!peer.is_open) shared_.effects.messages.push_back({*peer.link, node_protocol::complaint{text}});
   complain(text);
   if (complained_about_.size() < replicas_max && complained_about_.try_emplace(peer.name, text).second) {
     shared_.effects.events.push_back(event{severity::error, "other_grid"}.with("message", text));
@@ -377,10 +374,7 @@ void replica_sessions::complain_about(const replica& peer, const std::string& te
 }
 
 void replica_sessions::complain(const std::string& text) {
-  for (const auto link : open_links()) {
-    if (version_of(link) < node_protocol::version_with_members) continue;
-    shared_.effects.messages.push_back({link, node_protocol::complaint{text}});
-  }
+  for (const auto link : open_links()) shared_.effects.messages.push_back({link, node_protocol::complaint{text}});
 }
 
 void replica_sessions::dismiss(replica& peer, const uuid& other_database) {
@@ -437,9 +431,7 @@ void replica_sessions::review(replica& peer) {
   }
   complain_about_master(peer);
   auto missing = grid_.missing_changes(found, peer.is_stale);
-  if (peer.version < node_protocol::version_with_kept_names) missing.kept_names.clear();
-  if (peer.version < node_protocol::version_with_kept_fingerprints) missing.kept_fingerprints.clear();
-  if (peer.version < node_protocol::version_with_missing_changes || missing == peer.last_told) return;
+  if (missing == peer.last_told) return;
   peer.last_told = missing;
   shared_.effects.messages.push_back({*peer.link, std::move(missing)});
 }

@@ -46,7 +46,6 @@ class replica_sessions {
   [[nodiscard]] bool is_open(link_id link) const { return find(link)->is_open; }
   [[nodiscard]] bool is_source(link_id link) const { return source_ == link; }
   /// The version of the protocol on an open link.
-  [[nodiscard]] std::uint32_t version_of(link_id link) const { return find(link)->version; }
 
   /// Opens and closes links, searches for replicas, and subscribes to one replica's assignments of servers. Call it
   /// after each batch of inputs.
@@ -80,7 +79,6 @@ class replica_sessions {
     /// latest known serial as of the replica's last status or ping, or as of the opening of the link.
     std::uint64_t serial_due{0};
     bool is_open{false};
-    std::uint32_t version{0};
     std::string name{};
     duration session_timeout{};
     node_protocol::replica_status status{};
@@ -101,6 +99,7 @@ class replica_sessions {
   [[nodiscard]] bool is_worth_trying(const std::string& endpoints, const replica& peer) const;
   [[nodiscard]] bool is_listed_by_a_replica(const std::string& endpoints) const;
   void close(replica& peer, const std::string& reason);
+  void refuse_old_replica(replica& peer, const std::string& name);
   [[nodiscard]] bool is_stranger(const node_protocol::replica_status& status) const;
   /// Handles a replica of another grid. If that grid has replaced all of the node's replicas, and the configured
   /// locator leads to it, moves the node there. Otherwise closes the link, and returns false.

@@ -22,6 +22,25 @@ TEST(sessions, a_listed_replica_is_tried_until_it_leaves_the_list) {
   EXPECT_EQ(node.new_links.size(), 10U);
 }
 
+TEST(sessions, a_replica_of_an_old_release_is_refused_and_logged_once) {
+  test_node node;
+  for (std::size_t attempts = 1; attempts != 4; ++attempts) {
+    node.core.handle_replica_found(proxy_at(1), found_by::configuration, node.now);
+    node.turn();
+    if (attempts != 1) node.advance_time(6s);
+    ASSERT_EQ(node.new_links.size(), attempts);
+    node.link = node.new_links.back().link;
+    node.core.handle_connected(node.link, node.now);
+    node.receive(welcome{.version = 8, .replica = "old"});
+    EXPECT_EQ(node.closed_links.back(), node.link);
+  }
+  EXPECT_EQ(std::ranges::count(node.events, "replica_too_old"), 1);
+  EXPECT_EQ(std::ranges::count(node.events, "session_opened") + std::ranges::count(node.events, "session_failed"), 0);
+  EXPECT_EQ(node.core.view().failures,
+            std::vector<std::string>{
+                "'old' runs Muster 0.7.0 or earlier; this release needs 0.9.0 or later. Upgrade it to 0.9.0 first."});
+}
+
 TEST(sessions, a_silent_replica_gets_a_new_link) {
   test_node node;
   const auto first = node.connect(/*port=*/1, /*status=*/{}, /*session_timeout=*/30s);

@@ -233,7 +233,7 @@ void service::propose(catalog::change change, change_done done) {
 }
 
 void service::propose_here(catalog::change change, change_done done) {
-  const auto admitted = admit_change(change, *current(), publisher_.directory(), accepts_deployments_);
+  const auto admitted = admit_change(change, *current(), accepts_deployments_);
   if (!admitted) return done(fail(admitted.error()));
   driver_.propose(change, std::move(done));
 }

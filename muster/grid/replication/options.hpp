@@ -51,9 +51,9 @@ struct options {
   /// Returns whether a replica's disk is nearly full, which the replica publishes along with its encoded endpoints.
   /// Optional, and used only with an arbiter.
   std::function<bool(byte_view endpoints)> is_short_of_room;
-  /// Returns whether a replica's release is too old to understand the `rejoin` message. The replica publishes its
-  /// release along with its encoded endpoints. Optional.
-  std::function<bool(byte_view endpoints)> cannot_rejoin{};
+  /// Returns the version of Muster that a replica publishes along with its encoded endpoints, or an empty string if it
+  /// has not published one yet. Optional.
+  std::function<std::string(byte_view endpoints)> read_version{};
   /// Returns whether two versions of a replica's encoded endpoints differ only in data that is not needed after a
   /// restart. Such a change does not cause a write. Optional.
   std::function<bool(byte_view before, byte_view after)> is_transient_change{};

@@ -36,8 +36,8 @@ void machine::begin() { request(phase::between_steps, {action::store_progress});
 
 void machine::resume() {
   withdrawn_ = changes_.removed;
-  // A master before 0.8.0 does not record postponed tests. So assume that a server was disabled and not tested if it
-  // had no process before its step, unless the update has added it.
+  // The stored rollouts of earlier releases do not record postponed tests. So assume that a server was disabled and not
+  // tested if it had no process before its step, unless the update has added it.
   for (std::size_t index = 0; index < record_.switched && is_updating(); ++index) {
     auto& step = record_.steps[index];
     if (step.stopped_pid == 0 && !changes_.added.contains(step.server)) step.postpone_test();
@@ -540,7 +540,6 @@ void machine::interrupt(const error& cause) {
     turn_back(cause.message);
     return end_restart();
   }
-  if (record_.id.empty()) return abandon(cause);  // the rollout is not stored, because a replica is too old
   cause_ = cause;
   record_.stage = catalog::rollout_stage::interrupted;
   request(phase::interrupting, {action::store_record});

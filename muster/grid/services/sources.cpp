@@ -219,12 +219,8 @@ std::vector<instance> instances_of(const descriptor::server_entry& server,
     if (traits.has_chosen_port) declared.port = reported->status.port.number;
     add_named_ports(declared, reported->status.port.named);
   }
-  auto judged = judge(/*adapter=*/nullptr);
-  if (judged.status == health::passing && traits.has_chosen_port && declared.port == 0) {
-    judged = failing("its node is too old to choose a port");
-  }
   out.push_back(
-      {source::deployed, record_of(std::move(declared)), std::move(judged), server.node, server.id, may_fail});
+      {source::deployed, record_of(std::move(declared)), judge(/*adapter=*/nullptr), server.node, server.id, may_fail});
   return out;
 }
 

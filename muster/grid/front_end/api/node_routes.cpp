@@ -35,7 +35,7 @@ json::object summarise_node(const deployment::grid_state& grid, const std::strin
                    {"runs_programs", nullptr}};
   const auto* node = grid.nodes.find(name);
   if (node == nullptr) return out;
-  const auto condition = node->condition.value_or(node_protocol::node_condition{});
+  const auto& condition = node->condition;
   out["state"] = "up";
   if (condition.is_drained) out["state"] = servers.running == 0 ? "drained" : "draining";
   if (grid.activity.nodes.find(name)->presence == locator::node_presence::silent) out["state"] = "silent";
@@ -43,7 +43,7 @@ json::object summarise_node(const deployment::grid_state& grid, const std::strin
   if (node->load[0] >= 0) out["load"] = std::round(static_cast<double>(node->load[0]) * 100) / 100;
   out["version"] = text_or_null(condition.daemon.version);
   out["host"] = text(node->facts.hostname);
-  if (node->runs_programs) out["runs_programs"] = *node->runs_programs;
+  out["runs_programs"] = node->runs_programs;
   if (const auto* missing = grid.missing_changes.get(name); missing != nullptr && !(*missing)->kept_servers.empty()) {
     auto& kept = out["kept_servers"].emplace_array();
     for (const auto& [server, application] : (*missing)->kept_servers) {
@@ -58,7 +58,7 @@ json::object summarise_revocation(const std::string& name, std::int64_t until_ms
 }
 
 json::object describe_revocation(const std::string& name, const registry::revocation_report& report) {
-  constexpr std::array reasons{"unconfirmed", "absent", "too_old"};
+  constexpr std::array reasons{"unconfirmed", "absent"};
   auto out = summarise_revocation(name, report.until_ms);
   out["known"] = report.is_known;
   out["was_server"] = report.was_server;

@@ -21,27 +21,12 @@ struct route {
 constexpr decltype(route::parameters) sync_parameters{"restart", "wait",       "rolling", "delay",   "force",
                                                       "stable",  "allow-down", "if-tag",  "rollout", "strategy"};
 
-namespace release_with = catalog::release_with;
-
-/// Parameters that may be newer than their routes, each with the first release whose master understands it.
-constexpr auto later_parameters = std::to_array<std::pair<const char*, catalog::release>>({
-    {"grpc", release_with::grpc_checks},
-    {"stable", release_with::stable_time},
-    {"allow-down", release_with::allow_down},
-    {"if-tag", release_with::application_versions},
-    {"start-first", release_with::start_first_rollbacks},
-    {"rollout", release_with::rollout_log},
-    {"strategy", release_with::strategies},
-});
-
 constexpr route_needs for_readers{right::read};
 constexpr route_needs for_admins{right::admin};
 constexpr route_needs for_master{right::admin, route_kind::change};
-constexpr route_needs for_disruptions{right::admin, route_kind::disruption, release_with::last_instance_rule};
+constexpr route_needs for_promotions{right::admin, route_kind::promotion};
+constexpr route_needs for_disruptions{right::admin, route_kind::disruption};
 constexpr route_needs for_registrants{right::register_services, route_kind::change};
-constexpr route_needs for_tokens{right::admin, route_kind::change, release_with::tokens};
-
-constexpr route_needs for_backups{right::admin, route_kind::change, release_with::backups};
 
 constexpr route_needs or_root(route_needs needs) {
   needs.admits_root = true;
@@ -69,27 +54,22 @@ constexpr auto routes = std::to_array<route>({
     {"GET", "/api/v1/events", for_readers, list_events, {"since", "cursor", "replica"}},
     {"GET", "/api/v1/sessions", for_readers, list_sessions},
     {"GET", "/api/v1/tokens", for_admins, list_tokens},
-    {"POST", "/api/v1/tokens/*", or_root(for_tokens), create_token, {"right", "hash"}},
-    {"DELETE", "/api/v1/tokens/*", for_tokens, remove_token},
+    {"POST", "/api/v1/tokens/*", or_root(for_master), create_token, {"right", "hash"}},
+    {"DELETE", "/api/v1/tokens/*", for_master, remove_token},
     {"POST", "/api/v1/bootstrap", or_root(for_admins), bootstrap_grid, {"force"}},
     {"GET", "/api/v1/replicas", for_readers, list_replicas},
     {"DELETE", "/api/v1/replicas/*", for_master, forget_replica},
-    {"POST", "/api/v1/replicas/*/promote", or_root({right::admin, route_kind::promotion}), promote_replica, {"force"}},
-    {"POST", "/api/v1/replicas/*/rejoin", or_root({right::admin, route_kind::promotion, release_with::rejoin}),
-     rejoin_replica},
-    {"POST", "/api/v1/backups/*", for_backups, begin_backup, {"stale"}},
-    {"GET", "/api/v1/backups/*", for_backups, read_backup, {"stale"}},
-    {"DELETE", "/api/v1/backups/*", for_backups, end_backup, {"stale", "saved"}},
-    {"POST", "/api/v1/takeover/pause", {right::admin, route_kind::promotion}, pause_takeover},
-    {"POST", "/api/v1/takeover/resume", {right::admin, route_kind::promotion}, resume_takeover},
+    {"POST", "/api/v1/replicas/*/promote", or_root(for_promotions), promote_replica, {"force"}},
+    {"POST", "/api/v1/replicas/*/rejoin", or_root(for_promotions), rejoin_replica},
+    {"POST", "/api/v1/backups/*", for_master, begin_backup, {"stale"}},
+    {"GET", "/api/v1/backups/*", for_master, read_backup, {"stale"}},
+    {"DELETE", "/api/v1/backups/*", for_master, end_backup, {"stale", "saved"}},
+    {"POST", "/api/v1/takeover/pause", for_promotions, pause_takeover},
+    {"POST", "/api/v1/takeover/resume", for_promotions, resume_takeover},
     {"GET", "/api/v1/nodes", for_readers, list_nodes},
     {"GET", "/api/v1/nodes/*", for_readers, describe_node},
-    {"DELETE", "/api/v1/nodes/*", {right::admin, route_kind::change, release_with::forgetting_nodes}, forget_node},
-    {"POST",
-     "/api/v1/nodes/*/revoke",
-     {right::admin, route_kind::promotion, release_with::revocations},
-     revoke_node,
-     {"until"}},
+    {"DELETE", "/api/v1/nodes/*", for_master, forget_node},
+    {"POST", "/api/v1/nodes/*/revoke", for_promotions, revoke_node, {"until"}},
     {"GET", "/api/v1/revocations", for_readers, list_revocations},
     {"POST", "/api/v1/nodes/*/drain", for_disruptions, drain_node, {"delay", "force"}},
     {"POST", "/api/v1/nodes/*/resume", for_admins, resume_node},
@@ -114,24 +94,20 @@ constexpr auto routes = std::to_array<route>({
     {"GET", "/api/v1/applications/*/rollback", for_admins, describe_rollback, {"version", "start-first"}},
     {"POST",
      "/api/v1/applications/*/rollback",
-     {right::admin, route_kind::change, release_with::application_versions},
+     for_master,
      roll_back,
      {"version", "force", "delay", "stable", "allow-down", "if-tag", "start-first", "rollout"}},
     {"GET", "/api/v1/rollouts", for_readers, list_rollouts, {"app", "rollout"}},
     {"POST",
      "/api/v1/rollouts/restart",
-     {right::admin, route_kind::change, release_with::rollout_log},
+     for_master,
      roll_restart,
      {"id", "node", "app", "group", "delay", "stable", "allow-down", "rollout"}},
     {"GET", "/api/v1/descriptors", for_admins, list_descriptors},
     {"GET", "/api/v1/templates", for_admins, get_default_templates},
-    {"POST",
-     "/api/v1/changes",
-     {right::admin, route_kind::change, release_with::changes_over_http},
-     apply_change,
-     sync_parameters},
+    {"POST", "/api/v1/changes", for_master, apply_change, sync_parameters},
     {"POST", "/api/v1/changes/check", for_admins, check_change},
-    {"POST", "/api/v1/changes/batch", for_backups, apply_changes},
+    {"POST", "/api/v1/changes/batch", for_master, apply_changes},
     {"GET", "/api/v1/groups", for_readers, list_groups, {"after", "limit"}},
     {"GET", "/api/v1/groups/*", for_readers, describe_group},
     {"GET", "/api/v1/adapters", for_readers, list_adapters, {"after", "limit"}},
@@ -209,21 +185,10 @@ route_needs needs_of(const request& asked, std::string_view own_replica) {
   const auto found = target ? find_route(asked.method, *target) : fail(target.error());
   if (!found) return {};
   auto needs = (*found)->needs;
-  if (target->parameters.contains(place_parameter)) {
-    return {needs.right, route_kind::change, release_with::reads_at_master};
-  }
+  if (target->parameters.contains(place_parameter)) return {needs.right, route_kind::change};
   const bool rejoins_here = (*found)->handler == rejoin_replica && target->segments.at(name_index) == own_replica;
   const bool is_forced_drain = (*found)->handler == drain_node && flag_of(*target, "force").value_or(false);
   if (rejoins_here || is_forced_drain || flag_of(*target, "stale").value_or(false)) needs.kind = route_kind::local;
-  if ((*found)->handler == sync_application && target->parameters.contains("force")) {
-    needs.since = std::max(needs.since, release_with::forced_sync);
-  }
-  if ((*found)->handler == undo_rollout && target->parameters.contains("allow-down")) {
-    needs.since = release_with::last_instance_rule;
-  }
-  for (const auto& [name, since] : later_parameters) {
-    if (target->parameters.contains(name)) needs.since = std::max(needs.since, since);
-  }
   return needs;
 }
 

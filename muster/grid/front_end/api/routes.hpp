@@ -7,7 +7,6 @@
 #include <string_view>
 #include <vector>
 
-#include "muster/grid/catalog/release.hpp"
 #include "muster/grid/front_end/api/access.hpp"
 #include "muster/grid/front_end/api/messages.hpp"
 #include "muster/grid/registry/admin/administration.hpp"
@@ -71,8 +70,7 @@ enum class route_kind : std::uint8_t {
 struct route_needs {
   api::right right{right::read};
   route_kind kind{route_kind::local};
-  catalog::release since{catalog::release_with::http_api};  ///< the first release whose master understands the request
-  bool admits_root{false};                                  ///< the route accepts a server agent's `root-token`
+  bool admits_root{false};  ///< the route accepts a server agent's `root-token`
 };
 
 [[nodiscard]] inline registry::requester requester_of(const std::string& user, const credentials& sender) {

@@ -8,6 +8,7 @@
 #include <IceGrid/Registry.h>
 #include <boost/json/parse.hpp>
 
+#include "muster/base/release.hpp"
 #include "muster/grid/front_end/api/texts.hpp"
 #include "muster/grid/ice/admin/api_servant.hpp"
 #include "muster/grid/ice/admin/registry_search.hpp"
@@ -290,7 +291,7 @@ result<api::response> admin_client::call(const api::request& asked) const {
     answer.status = static_cast<unsigned>(facet->call(asked.method, asked.target, asked.body, answer.body));
     return answer;
   } catch (const Ice::FacetNotExistException&) {
-    return fail(errc::incompatible, "this command needs a registry that runs Muster 0.2 or later");
+    return fail(old_peer_refusal("the registry", "0.1.0"));
   } catch (const Ice::OperationNotExistException&) {
     return fail(errc::incompatible, "this command needs a registry that runs Muster, and this one runs IceGrid");
   } catch (const Ice::ObjectNotExistException&) {

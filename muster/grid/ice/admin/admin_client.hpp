@@ -90,7 +90,7 @@ class admin_client {
                                   const std::string& rollout_id = {}) const;
   [[nodiscard]] result<void> remove(const std::string& name) const;
 
-  /// Sends an API request through the session. Fails with `incompatible` if the registry is IceGrid, or release 0.1.0.
+  /// Sends an API request through the session. Fails with `incompatible` if the registry is IceGrid.
   [[nodiscard]] result<api::response> call(const api::request& asked) const;
 
   /// Whether the replica shows within the timeout that it can work. One whose disk hangs does not.

@@ -1,7 +1,7 @@
 #pragma once
 
 /// Keys and values of the Ice context, with which `muster app` passes options that `IceGrid::Admin` has no parameters
-/// for. IceGrid and release 0.1.0 ignore them.
+/// for. IceGrid ignores them.
 namespace muster::ice::request_context {
 
 /// Set when adding or syncing an application. The change then fails unless each connected node confirms that the
@@ -16,8 +16,7 @@ inline constexpr const char* wait = "Muster.Wait";
 /// Used together with `wait` in a rolling update. The value is an id by which the caller can find its rollout after a
 /// failover.
 inline constexpr const char* rollout = "Muster.Rollout";
-/// Used together with `update`, to let a sync end a running rollout. Release 0.2.0 ignores this key, and lets every
-/// sync end a rollout.
+/// Used together with `update`, to let a sync end a running rollout.
 inline constexpr const char* force = "Muster.Force";
 
 /// Makes `getAllNodeNames` return only the nodes that have been connected since the replica started, or that it still

@@ -18,7 +18,7 @@ constexpr int link_timeout_ms = 10'000;
 /// and the log shows why each address failed.
 constexpr duration link_connect_timeout = std::chrono::milliseconds{4500};
 
-/// Ignores failures, because older replicas lack the operation, and the answer only serves a warning.
+/// Ignores failures, because the answer only serves a warning.
 void ask_for_caller_address(const peer_contact& peer, const std::function<void(const std::string&)>& done) {
   const auto replica = peer.proxy->ice_identity({"MusterReplica", peer.proxy->ice_getIdentity().category});
   try {

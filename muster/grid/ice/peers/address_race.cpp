@@ -98,7 +98,7 @@ void address_race::identify(const peer_contact& peer, const proxy_handler& done,
   const bool is_identified = peer.connection && peer.connection == last_winner_.connection.lock();
   if (!request_.question || !has_choice || is_identified) return done(nullptr);
   request_.question(peer, done, [done, failed](const std::exception_ptr& cause) {
-    // An older release lacks the operation that identifies a peer. In that case, assume that the right peer has
+    // IceGrid's registry lacks the operation that identifies a peer. In that case, assume that the right peer has
     // answered.
     is_one_of<Ice::OperationNotExistException, Ice::UnknownException>(cause) ? done(nullptr) : failed(cause);
   });

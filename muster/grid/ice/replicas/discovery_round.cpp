@@ -349,7 +349,7 @@ void replica_transport::discovery_round::note_advertised(const std::string& key,
                                                          const replication::self_description& replica) {
   const auto endpoints = registry::decode_replica_report(replica.endpoints);
   if (!endpoints) return;
-  // An empty replica has published only its internal endpoints if it has just started, or runs a release before 0.9.0.
+  // An empty replica has published only its internal endpoints if it has just started.
   const bool has_port = !endpoints->published.client.is_null();
   const auto published = decode(has_port ? endpoints->published.client : endpoints->published.internal);
   const auto note = [this, key, has_port](const std::vector<peer_address>& addresses) {

@@ -43,11 +43,7 @@ void replica_transport::inspect(replication::peer_id slave, const node_protocol:
                      inspection_bytes_max));
   }
   const auto on_failure = [done](const std::exception_ptr& failure) {
-    const auto cause = to_error(failure);
-    done(fail(errc::outcome_unknown, "{}",
-              cause.code == errc::incompatible
-                  ? cause.message + "; if the replica is too old to serve admin facets or output files, upgrade it"
-                  : cause.message));
+    done(fail(errc::outcome_unknown, "{}", to_error(failure).message));
   };
   const auto on_reply = [done](const replica_servant::byte_range& reply) {
     done(decode_inspection_result(to_view(reply)));

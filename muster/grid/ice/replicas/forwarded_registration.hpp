@@ -18,7 +18,7 @@ namespace muster::ice {
 [[nodiscard]] registry::registration_outcome to_outcome(const std::exception_ptr& exception);
 
 /// These two functions convert a registration's caller to and from an Ice context, because the operations have no
-/// parameter for it. An older master ignores the context.
+/// parameter for it.
 [[nodiscard]] Ice::Context to_context(const std::optional<registry::registrant>& caller);
 [[nodiscard]] std::optional<registry::registrant> to_registrant(const Ice::Context& context);
 

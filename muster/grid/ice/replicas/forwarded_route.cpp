@@ -19,7 +19,7 @@ constexpr int peer_read_timeout_ms = 3'000;
 /// 35 s for the nodes.
 constexpr int peer_promotion_timeout_ms = 45'000;
 
-/// Encodes the credentials for which `callRoute` has no parameters. An older master ignores this context.
+/// Encodes the credentials for which `callRoute` has no parameters.
 Ice::Context context_of(const api::credentials& sender) {
   Ice::Context out;
   if (sender.is_root) out["root"] = "1";

@@ -72,8 +72,7 @@ struct daemon_condition {
 struct node_condition {
   daemon_condition daemon{};
   bool is_drained{false};
-  /// Why this process last rejected a reload. Requires `version_with_reload_refusal`. It is encoded as the last field
-  /// of the report, and omitted if empty.
+  /// Why this process last rejected a reload. It is encoded as the last field of the report, and omitted if empty.
   std::string reload_refusal{};
 
   friend bool operator==(const node_condition&, const node_condition&) = default;
@@ -82,7 +81,7 @@ struct node_condition {
 /// The port that the node has chosen for the server's last process; 0 if there is none.
 struct chosen_port {
   std::uint16_t number{0};
-  named_ports named{};  ///< additional named ports; sent only if `report::has_ends` is set
+  named_ports named{};  ///< additional named ports
 
   friend bool operator==(const chosen_port&, const chosen_port&) = default;
 };

@@ -14,6 +14,9 @@
 namespace muster::node_protocol {
 namespace {
 
+/// Precedes the warnings and the exits in a `report`.
+constexpr std::uint8_t section_marker = 1;
+
 class message_writer : public record_writer<message_writer> {
  public:
   using record_writer::put;
@@ -58,21 +61,17 @@ class message_writer : public record_writer<message_writer> {
   }
   void put(const report& message) {
     put(message.servers);
-    if (!message.node) return;
-    put(message.node->daemon);
-    put(message.node->is_drained);
+    put(message.node.daemon);
+    put(message.node.is_drained);
     for (const auto& server : message.servers) put<server_condition>(server.condition);
-    if (!message.runs_programs) return;
-    put(*message.runs_programs);
+    put(message.runs_programs);
     for (const auto& server : message.servers) put(server.port.number);
-    if (!message.has_warnings) return;
-    put(message.has_warnings);
+    put(section_marker);
     for (const auto& server : message.servers) put(server.warning.text);
-    if (!message.has_ends) return;
-    put(message.has_ends);
+    put(section_marker);
     for (const auto& server : message.servers) put<unexpected_exits>(server.ends);
     for (const auto& server : message.servers) put(server.port.named);
-    if (!message.node->reload_refusal.empty()) put(message.node->reload_refusal);
+    if (!message.node.reload_refusal.empty()) put(message.node.reload_refusal);
   }
 };
 
@@ -140,26 +139,19 @@ class message_reader : public record_reader<message_reader> {
   }
   void get(report& message) {
     get(message.servers);
-    if (in_.at_end()) return;
-    auto& condition = message.node.emplace();
-    get(condition.daemon);
-    get(condition.is_drained);
+    get(message.node.daemon);
+    get(message.node.is_drained);
     for (auto& server : message.servers) get<server_condition>(server.condition);
-    if (in_.at_end()) return;
-    get(message.runs_programs.emplace());
+    get(message.runs_programs);
     for (auto& server : message.servers) get(server.port.number);
-    if (in_.at_end()) return;
-    get(message.has_warnings);
-    require(message.has_warnings);
+    require(in_.u8() == section_marker);
     for (auto& server : message.servers) get(server.warning.text);
-    if (in_.at_end()) return;
-    get(message.has_ends);
-    require(message.has_ends);
+    require(in_.u8() == section_marker);
     for (auto& server : message.servers) get<unexpected_exits>(server.ends);
     for (auto& server : message.servers) get(server.port.named);
     if (in_.at_end()) return;
-    get(condition.reload_refusal);
-    require(!condition.reload_refusal.empty());
+    get(message.node.reload_refusal);
+    require(!message.node.reload_refusal.empty());
   }
 };
 

@@ -19,14 +19,6 @@ const position sample_position{.database = id, .term = 2, .serial = 300};
 // The values in the sample messages are arbitrary, but must match the bytes in tests/golden/nodes-1.hex.
 std::map<std::string, to_replica> messages_to_replica() {
   return {{"hello", hello{1, 2, id, {"n", "os", "host", "release", "version", "machine", "/data", 8, 2}, {1, 2, 0.5}}},
-          {"report", report{{{"s",
-                              server_state::active,
-                              /*pid=*/4711,
-                              /*is_enabled=*/true,
-                              /*starts_on_demand=*/false,
-                              10s,
-                              20s,
-                              {{"a", proxy}}}}}},
           {"pong", pong{{1, 2, 0.5}}},
           {"subscription", subscription{/*is_wanted=*/true}},
           {"applied", applied{/*number=*/3, {"failure"}}},
@@ -87,9 +79,33 @@ void expect_golden_bytes(const std::string& golden_file, const std::map<std::str
   }
 }
 
+/// Each version has appended its fields to a report, so the golden report of an earlier version is the start of
+/// today's.
+void expect_golden_start(const std::string& golden_file, const report& sent) {
+  const auto start = tests::as_hex(tests::golden(golden_file).at("report"));
+  EXPECT_EQ(tests::as_hex(encode(sent)).substr(0, start.size()), start);
+  const auto received = std::get<report>(decode_to_replica(encode(sent)).value());
+  EXPECT_EQ(received.servers, sent.servers);
+  EXPECT_EQ(received.node, sent.node);
+  EXPECT_EQ(received.runs_programs, sent.runs_programs);
+}
+
 TEST(wire, each_message_has_the_bytes_of_version_1_and_is_refused_if_truncated) {
   expect_golden_bytes("nodes-1", messages_to_replica(), decode_to_replica);
   expect_golden_bytes("nodes-1", messages_to_node(), decode_to_node);
+  const report sent{{{"s",
+                      server_state::active,
+                      /*pid=*/4711,
+                      /*is_enabled=*/true,
+                      /*starts_on_demand=*/false,
+                      10s,
+                      20s,
+                      {{"a", proxy}}}}};
+  expect_golden_start("nodes-1", sent);
+  const auto encoded = encode(sent);
+  for (std::size_t size = 0; size != encoded.size(); ++size) {
+    EXPECT_FALSE(decode_to_replica(byte_view{encoded}.first(size))) << size;
+  }
 }
 
 TEST(wire, version_2_adds_the_removal_notice) {
@@ -111,19 +127,10 @@ TEST(wire, version_4_adds_draining_and_appends_conditions_to_a_report) {
   const report sent{
       {{.id = "s", .condition = condition}},
       node_condition{{"v", {disk_fault::filling, "d"}, {certificate_fault::expiring, "c"}}, /*is_drained=*/true}};
-  EXPECT_EQ(encode(sent), tests::golden("nodes-4")["report"]);
-  const auto received = std::get<report>(decode_to_replica(encode(sent)).value());
-  EXPECT_EQ(received.servers, sent.servers);
-  EXPECT_EQ(received.node, sent.node);
+  expect_golden_start("nodes-4", sent);
 }
 
-TEST(wire, version_5_appends_ports_to_a_report) {
-  const report sent{{{.id = "s", .port = {300}}}, node_condition{}, /*runs_programs=*/true};
-  EXPECT_EQ(encode(sent), tests::golden("nodes-5")["report"]);
-  const auto received = std::get<report>(decode_to_replica(encode(sent)).value());
-  EXPECT_EQ(received.servers, sent.servers);
-  EXPECT_EQ(received.runs_programs, true);
-}
+TEST(wire, version_5_appends_ports_to_a_report) { expect_golden_start("nodes-5", {{{.id = "s", .port = {300}}}}); }
 
 TEST(wire, version_6_adds_the_member_list_and_the_complaint) {
   expect_golden_bytes<to_node>("nodes-6", {{"member_list", member_list{{{{"a"}}}}}}, decode_to_node);
@@ -138,11 +145,7 @@ TEST(wire, version_6_appends_the_terms_to_a_status) {
 }
 
 TEST(wire, version_6_appends_warnings_to_a_report) {
-  const report sent{
-      {{.id = "s", .port = {300}, .warning = {"w"}}}, node_condition{}, /*runs_programs=*/true, /*has_warnings=*/true};
-  const auto expected = tests::golden("nodes-6-warnings")["report"];
-  EXPECT_EQ(encode(sent), expected);
-  EXPECT_EQ(std::get<report>(decode_to_replica(expected).value()).servers, sent.servers);
+  expect_golden_start("nodes-6-warnings", {{{.id = "s", .port = {300}, .warning = {"w"}}}});
 }
 
 TEST(wire, version_7_adds_the_missing_changes) {
@@ -175,18 +178,15 @@ TEST(wire, version_8_has_the_names_of_kept_servers) {
 
 TEST(wire, version_8_has_usage_unexpected_exits_and_named_ports) {
   EXPECT_EQ(encode(usage_report{{{"s", {2, 3, 4}}}}), tests::golden("nodes-8")["usage_report"]);
-  report sent{{{.id = "s", .ends = {2, 3, "c"}}}, node_condition{}, /*runs_programs=*/true, /*has_warnings=*/true};
-  auto expected = encode(sent);
-  for (const int byte : {1, 2, 3, 1, int{'c'}, 1, 1, int{'p'}, 80}) expected.push_back(static_cast<std::uint8_t>(byte));
-  sent.has_ends = true;
-  sent.servers.front().port.named = {{"p", 80}};
+  const report sent{{{.id = "s", .port = {300, {{"p", 80}}}, .warning = {"w"}, .ends = {2, 3, "c"}}}};
+  auto expected = tests::golden("nodes-6-warnings").at("report");
+  expected.append_range(bytes{1, 2, 3, 1, 'c', 1, 1, 'p', 80});
   EXPECT_EQ(encode(sent), expected);
   EXPECT_EQ(std::get<report>(decode_to_replica(expected).value()).servers, sent.servers);
 }
 
 TEST(wire, version_9_ends_a_report_with_a_refused_reload) {
-  const report sent{
-      .node = node_condition{.reload_refusal = "r"}, .runs_programs = true, .has_warnings = true, .has_ends = true};
+  const report sent{.node = {.reload_refusal = "r"}};
   const auto expected = tests::golden("nodes-9")["report"];
   EXPECT_EQ(encode(sent), expected);
   EXPECT_EQ(std::get<report>(decode_to_replica(expected).value()).node, sent.node);

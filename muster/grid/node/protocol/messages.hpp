@@ -24,37 +24,11 @@
 /// and variant alternatives in this file defines the wire format.
 namespace muster::node_protocol {
 
-inline constexpr std::uint32_t version_oldest = 1;
-inline constexpr std::uint32_t version_newest = 9;
-/// From this version on, a node restarts a server whose properties change unless an `update_notice` says otherwise, and
-/// confirms `assignment` messages in any order.
-inline constexpr std::uint32_t version_with_restarts = 3;
-/// From this version on, reports carry health details (condition.hpp), and a node can be drained and reloaded.
-inline constexpr std::uint32_t version_with_conditions = 4;
-/// From this version on, a session also carries `agent_data`, and reports carry the ports that the node has chosen.
-inline constexpr std::uint32_t version_with_agents = 5;
-/// From this version on, a master lists all replicas (`member_list`), a node reports problems (`complaint`), and a
-/// replica's status includes its terms.
-inline constexpr std::uint32_t version_with_members = 6;
-/// From this version on, an agent's reports have versions, and a replica tells agents what it knows of other machines.
-inline constexpr std::uint32_t version_with_confirmers = 6;
-/// From this version on, reports carry warnings about checks.
-inline constexpr std::uint32_t version_with_warnings = 6;
-/// From this version on, a node sends `missing_changes` to tell each replica which changes that replica lacks.
-inline constexpr std::uint32_t version_with_missing_changes = 7;
-inline constexpr std::uint32_t version_with_revocations = 7;
-inline constexpr std::uint32_t version_with_environment_files = 7;
-/// From this version on, `missing_changes` includes the names under which clients find the servers (`kept_names`).
-inline constexpr std::uint32_t version_with_kept_names = 8;
-/// From this version on, a replica can tell an agent whether the replica may be missing changes
-/// (`agents::staleness_notice`).
-inline constexpr std::uint32_t version_with_staleness = 8;
-/// From this version on, reports carry `unexpected_exits`, and a node sends its `usage_report`.
-inline constexpr std::uint32_t version_with_usage = 8;
-inline constexpr std::uint32_t version_with_start_checks = 8;
-inline constexpr std::uint32_t version_with_named_ports = 8;
-inline constexpr std::uint32_t version_with_reload_refusal = 9;
-inline constexpr std::uint32_t version_with_kept_fingerprints = 9;
+/// The versions of the protocol in which this release holds a session. Both have the same messages.
+inline constexpr std::uint32_t version_oldest = 9;
+inline constexpr std::uint32_t version_newest = 10;
+/// The releases that speak only versions before `version_oldest`, for `old_peer_refusal`.
+inline constexpr std::string_view releases_before_oldest_version = "0.7.0 or earlier";
 
 /// The time within which a node finds a replica that has begun to serve. A starting replica waits this long for its
 /// nodes before it treats them as down, or is promoted.
@@ -141,10 +115,11 @@ struct server_status {
   duration activation_timeout{};           ///< the descriptor's timeout, or else the node's default
   duration deactivation_timeout{};         ///< the descriptor's timeout, or else the node's default
   std::vector<active_adapter> adapters{};  ///< the registered adapters; empty once the server begins to deactivate
-  server_condition condition{};            ///< sent only if `report::node` is set
-  chosen_port port{};                      ///< sent only if `report::runs_programs` is set
-  check_warning warning{};                 ///< sent only if `report::has_warnings` is set
-  unexpected_exits ends{};                 ///< sent only if `report::has_ends` is set
+  // The other members are encoded at the end of the `report`.
+  server_condition condition{};
+  chosen_port port{};
+  check_warning warning{};
+  unexpected_exits ends{};
 
   friend bool operator==(const server_status&, const server_status&) = default;
 };
@@ -156,7 +131,8 @@ using load_averages = std::array<float, 3>;
 
 /// The first message that a node sends on a connection. The replica answers with `welcome` or `refusal`.
 struct hello {
-  std::uint32_t oldest_version{version_oldest};
+  /// A node offers every version, so that a replica that is too old answers with its name. The node then refuses it.
+  std::uint32_t oldest_version{1};
   std::uint32_t newest_version{version_newest};
   uuid incarnation{};  ///< a random id that the node picks at each start
   descriptor::node_facts facts{};
@@ -167,18 +143,8 @@ struct hello {
 /// replica treats the node as active.
 struct report {
   std::vector<server_status> servers{};
-  /// The node's own version and health. Requires `version_with_conditions`. If set, it is encoded after `servers`,
-  /// followed by each server's `condition`.
-  std::optional<node_condition> node{};
-  /// Whether the node may run programs. Requires `version_with_agents`. If set, it is encoded after the conditions,
-  /// followed by each server's `port`.
-  std::optional<bool> runs_programs{};
-  /// Whether the report includes each server's `warning`. Requires `version_with_warnings`. If true, the flag and the
-  /// warnings are encoded after the ports.
-  bool has_warnings{false};
-  /// Whether the report includes each server's `ends` (unexpected exits). Requires `version_with_usage`. If true, the
-  /// flag and these values are encoded after the warnings.
-  bool has_ends{false};
+  node_condition node{};     ///< the node's own version and health
+  bool runs_programs{true};  ///< whether the node may run programs
 };
 
 /// The answer to `ping`.
@@ -193,7 +159,7 @@ struct subscription {
 };
 
 /// The node has carried out an assignment: it has stopped the servers that had to stop, and has written the files of
-/// new and changed servers. Before version 3 this also confirms all earlier assignments.
+/// new and changed servers. Assignments may be confirmed in any order.
 struct applied {
   std::uint64_t number{0};              ///< the number of the `assignment` that this message confirms
   std::vector<std::string> failures{};  ///< a message for each server that could not be installed or updated
@@ -211,7 +177,7 @@ struct reply {
 }
 
 /// The node's process is being replaced, and its servers keep running. The replica closes the link, and holds requests
-/// for the node until it is back. Needs `version_with_conditions`.
+/// for the node until it is back.
 struct reload_notice {};
 
 /// A message between an agent and a replica, in either direction; see `muster/grid/services/agents`. A replica sends
@@ -222,7 +188,7 @@ struct agent_data {
 
 /// Reports a problem: the node has reached a replica of another grid, a stale master, or a stale replica that runs on a
 /// restored or cloned database. The node tells that replica and those of its own grid, and repeats the message while
-/// the problem lasts. Needs `version_with_members`.
+/// the problem lasts.
 struct complaint {
   std::string text{};  ///< describes the problem and its fix for the operator; empty clears the problem
 };
@@ -238,7 +204,7 @@ struct server_names {
 };
 
 /// Tells a replica which changes the node has seen and the replica lacks. Each message replaces the previous one of the
-/// session. Needs `version_with_missing_changes`.
+/// session.
 struct missing_changes {
   static constexpr std::size_t names_max = 20;
 
@@ -249,23 +215,22 @@ struct missing_changes {
   /// that change. Maps each server's id to its application.
   std::map<std::string, std::string> kept_servers{};
   /// The lookup names of each server in `kept_servers`, by server id. For a stale replica of another term, it also
-  /// covers all servers that the missing changes affect. Requires `version_with_kept_names`; not encoded if empty.
+  /// covers all servers that the missing changes affect. Not encoded if empty.
   std::map<std::string, server_names> kept_names{};
   /// A hash of the plan of each server that is in both `kept_servers` and `kept_names`. It shows the master whether a
-  /// deployment would restart that server. Only with `version_with_kept_fingerprints`; not encoded if empty.
+  /// deployment would restart that server. Not encoded if empty.
   std::map<std::string, std::uint64_t> kept_fingerprints{};
 
   friend bool operator==(const missing_changes&, const missing_changes&) = default;
 };
 
 /// All revocations that the sender knows. If the grid's certificates have roles, a replica sends the list after
-/// `welcome` and after each change. The node stores the merged list, and then answers with it. Needs
-/// `version_with_revocations`.
+/// `welcome` and after each change. The node stores the merged list, and then answers with it.
 struct revocation_list {
   trust::revocations entries{};
 };
 
-/// The resource usage of all running servers, by id. Each report replaces the previous one. Needs `version_with_usage`.
+/// The resource usage of all running servers, by id. Each report replaces the previous one.
 struct usage_report {
   std::map<std::string, server_usage> servers{};
 };
@@ -288,7 +253,7 @@ struct replica_status {
   bool is_master{false};
   position log_position{};
   std::vector<replica_address> replicas{};  ///< the active replicas
-  std::vector<term_start> terms{};  ///< the database's terms; requires `version_with_members`, and is omitted if empty
+  std::vector<term_start> terms{};          ///< the database's terms; not encoded if empty
 };
 
 struct welcome {
@@ -326,15 +291,11 @@ struct assignment {
 /// assignment lists the servers as `removed`, and the node deletes their data. If the master decides that the data must
 /// stay, it lists them as `dropped` a second time, without a notice, so that the node does warn.
 struct removal_notice {
-  static constexpr std::uint32_t since_version = 2;
-
   std::vector<std::string> servers{};
 };
 
 /// Tells the node how to apply the server changes in the next `assignment` message.
 struct update_notice {
-  static constexpr std::uint32_t since_version = version_with_restarts;
-
   /// Servers that get changed properties without a restart, provided that nothing else in their plans changes.
   std::vector<std::string> live{};
   /// Servers that the node must check even if their plans have not changed. The node retries a failed installation or
@@ -401,7 +362,7 @@ struct inspect {
 };
 
 /// Drains or resumes the node. A *drained* node reports all its servers as disabled, and stops them `delay` later.
-/// Answered when the node has stored the setting. Needs `version_with_conditions`.
+/// Answered when the node has stored the setting.
 struct drain_node {
   bool is_drained{true};
   duration delay{};
@@ -409,7 +370,6 @@ struct drain_node {
 
 /// Takes a server out of load balancing: its replica groups use it only as a last resort. Answered after `delay`, or at
 /// once if the server is not running. The withdrawal ends with a successful `await_server_ready`, or else expires.
-/// Needs `version_with_conditions`.
 struct withdraw_server {
   std::string server{};
   duration delay{};
@@ -417,13 +377,13 @@ struct withdraw_server {
 
 /// Verifies that a server is healthy, and starts it first unless it is disabled. The server stays out of load balancing
 /// until it has been active for a second and passes its health check. The node answers at that point, or with
-/// `unavailable` at the server's first failure. Needs `version_with_conditions`.
+/// `unavailable` at the server's first failure.
 struct await_server_ready {
   std::string server{};
 };
 
 /// Requests a preflight check. Fails if the node can tell that a start with this plan would fail. It changes nothing,
-/// and the node need not have the server yet. Needs `version_with_start_checks`.
+/// and the node need not have the server yet.
 struct check_start {
   descriptor::server_plan plan{};
 };
@@ -439,12 +399,12 @@ struct request {
 };
 
 /// Lists the master and all replicas that it remembers. The master sends this after `welcome`, and when the list
-/// changes. Needs `version_with_members`.
+/// changes.
 struct member_list {
   std::vector<member> replicas{};
 };
 
-/// Carries additional data about the servers of the next assignment. Needs `version_with_members`.
+/// Carries additional data about the servers of the next assignment.
 struct server_notice {
   std::vector<catalog::encoded_proxy> objects{};  ///< the well-known objects of the servers and their replica groups
   std::vector<std::string> disabled{};            ///< servers that were disabled in IceGrid; the node disables them too

@@ -51,6 +51,4 @@ bool says_route_is_unknown(std::string_view text) {
          (text.starts_with("/api/v1/") && text.contains(" has no parameter "));
 }
 
-bool says_grid_exists(std::string_view text) { return text.starts_with("the grid is already bootstrapped"); }
-
 }  // namespace muster::node_protocol

@@ -25,7 +25,5 @@ inline constexpr std::string_view on_demand_reason = "its server starts on deman
 
 /// Whether a replica has rejected a request because it does not know the route or a parameter.
 [[nodiscard]] bool says_route_is_unknown(std::string_view text);
-/// Recognizes the rejection of a second bootstrap by release 0.7.0, which has no code for it.
-[[nodiscard]] bool says_grid_exists(std::string_view text);
 
 }  // namespace muster::node_protocol

@@ -27,7 +27,6 @@ struct session_event {
   link_id link{};      ///< the session's connection; at a replica, set only for a `data` event
   std::string peer{};  ///< the name of the other side; at a node, it is set only with `opened`
   bytes content{};
-  std::uint32_t version{0};  ///< the protocol version; set only with `opened`, and at a replica with `data`
 };
 
 }  // namespace muster::node_protocol

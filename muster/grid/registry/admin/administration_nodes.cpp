@@ -181,9 +181,6 @@ void administration::drain_node(const requester& caller, const std::string& name
   const auto description =
       host_of({process_kind::node, name}).and_then([&](const auto&) { return describe_active(*state, name); });
   if (!description) return answer(std::unexpected{description.error()});
-  if (!state->nodes.nodes.find(name)->condition) {
-    return answer(refuse({errc::incompatible, fmt::format("node '{}' is too old to be drained; upgrade it", name)}));
-  }
   // A request to resume the node is also posted to the strand, so that it cannot overtake an earlier drain.
   post(answer, [=, this] {
     if (command.is_drained) return begin_drain(caller, name, command, is_forced, answer);

@@ -23,8 +23,7 @@ descriptor::contents without_unfit_nodes(const published_state& state, descripto
   return application;
 }
 
-/// Whether the node still runs this server with a different plan. Returns false for a node before 0.8.0, which does not
-/// report its plans' fingerprints.
+/// Whether the node still runs this server with a different plan.
 bool keeps_other_version(const published_state& state, const node_protocol::missing_changes& report,
                          const descriptor::server_entry& server) {
   const auto kept = report.kept_fingerprints.find(server.id);

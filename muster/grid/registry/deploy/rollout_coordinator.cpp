@@ -8,7 +8,6 @@
 #include "muster/grid/catalog/apply.hpp"
 #include "muster/grid/catalog/descriptor/difference.hpp"
 #include "muster/grid/catalog/descriptor/marshal.hpp"
-#include "muster/grid/catalog/release.hpp"
 #include "muster/grid/catalog/rollback.hpp"
 #include "muster/grid/registry/deploy/hidden_instances.hpp"
 #include "muster/grid/registry/deploy/rollout_driver.hpp"
@@ -120,8 +119,7 @@ void rollout_coordinator::restart(const requester& caller, const std::vector<std
                                   const update_policy& policy, const done& answer) {
   post_change(answer, [=, this] {
     const rollout_view grid{*this, /*target=*/nullptr};
-    const auto plan = [&] { return rollout::plan(record_for(policy, catalog::rollout_kind::restart), servers, grid); };
-    auto planned = replica_.publisher().check_all_run(catalog::release_with::rollout_log).and_then(plan);
+    auto planned = rollout::plan(record_for(policy, catalog::rollout_kind::restart), servers, grid);
     // Store a rejected restart as a failed rollout. If the command-line client found no rollout record, it would
     // conclude that it must restart the servers itself.
     const auto found = planned ? rollout::predict_obstacle(*planned, /*changes=*/{}, grid) : std::nullopt;
@@ -221,7 +219,6 @@ void rollout_coordinator::sign(rollout::record& record, const requester& caller)
   if (state->view.state.rollouts().get(record.id) != nullptr) return;
   record.begun_ms = changes_->dependencies().wall_clock_ms();
   if (record.id.empty()) record.id = changes_->dependencies().make_uuid();
-  if (!replica_.publisher().check_all_run(catalog::release_with::rollout_log)) record.id.clear();
 }
 
 void rollout_coordinator::refuse_after_barrier(error cause, const done& answer) {

@@ -96,7 +96,7 @@ void rollout_driver::store(const rollout::effect& wanted, const done& then) {
         .edit = changes_.make_edit_stamp(caller_), .descriptor = update_.target, .strategy = update_.strategy};
     policy.keeps_data = logged->kind == catalog::rollout_kind::undo;
   } else if (wanted.what != rollout::action::drop_target) {
-    change = catalog::set_rollout{with_progress(update_, *logged), logged->id.empty() ? nullptr : logged};
+    change = catalog::set_rollout{with_progress(update_, *logged), logged};
     if (wanted.what == rollout::action::review_progress) policy = {.restarts = restarts::avoided, .is_reviewed = true};
   }
   const auto unless_replaced = [this, change](const published_state& state) {

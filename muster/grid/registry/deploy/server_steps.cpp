@@ -10,11 +10,6 @@
 namespace muster::registry {
 namespace {
 
-bool has_old_node(const published_state& state, const descriptor::server_entry& server) {
-  const auto* node = state.nodes.nodes.find(server.node);
-  return node != nullptr && !node->condition;
-}
-
 std::int64_t last_failure_time(const published_state& state, const std::string& server) {
   const auto* reported = state.nodes.servers.find(server);
   return reported != nullptr ? reported->status.condition.last_failure.time_ms : 0;
@@ -127,13 +122,12 @@ bool is_down(const published_state& state, const std::string& node) {
 
 bool is_drained(const published_state& state, const std::string& node) {
   const auto* found = state.nodes.nodes.find(node);
-  return found != nullptr && found->condition && found->condition->is_drained;
+  return found != nullptr && found->condition.is_drained;
 }
 
 bool has_failing_disk(const published_state& state, const std::string& node) {
   const auto* found = state.nodes.nodes.find(node);
-  return found != nullptr && found->protocol_version >= node_protocol::version_with_start_checks && found->condition &&
-         found->condition->daemon.has_failing_disk();
+  return found != nullptr && found->condition.daemon.has_failing_disk();
 }
 
 void check_next_start(service& replica, const descriptor::server_entry& next, const admin_answer<void>& answer) {
@@ -149,7 +143,6 @@ void check_next_start(service& replica, const descriptor::server_entry& next, co
   if (!serves(*state, next.id)) return conclude({});
   const auto* node = state->nodes.nodes.find(next.node);
   if (node == nullptr) return conclude(fail(errc::unavailable, "the node is down"));
-  if (node->protocol_version < node_protocol::version_with_start_checks) return conclude({});
   // The plan may hold secrets, so it goes only to a node that may run programs.
   if (!node->may_run_programs) {
     return conclude(fail(errc::unavailable, "the node's certificate does not allow it to run programs"));
@@ -165,8 +158,7 @@ void withdraw(service& replica, const std::string& server, duration delay, const
   const auto state = replica.current();
   auto& strand = replica.strand();
   const auto* reported = state->nodes.servers.find(server);
-  if (reported == nullptr || !is_member(*state, server) ||
-      has_old_node(*state, state->view.state.find_server(server)->entry)) {
+  if (reported == nullptr || !is_member(*state, server)) {
     strand.post(then);
     return;
   }
@@ -207,13 +199,7 @@ void await_ready(service& replica, const std::string& server, duration stable_ti
   const auto state = replica.current();
   const auto* deployed = state->view.state.find_server(server);
   if (deployed == nullptr) return conclude({});
-  const auto& node = deployed->entry.node;
-  if (!has_old_node(*state, deployed->entry)) {
-    return replica.nodes().send(node, node_protocol::await_server_ready{server}, conclude);
-  }
-  const auto* reported = state->nodes.servers.find(server);
-  if (reported != nullptr && !reported->status.is_enabled) return conclude({});
-  replica.nodes().send(node, node_protocol::start_server{server}, conclude);
+  replica.nodes().send(deployed->entry.node, node_protocol::await_server_ready{server}, conclude);
 }
 
 void observe(service& replica, const std::string& server, duration stable_time, const admin_answer<void>& answer) {

@@ -27,21 +27,20 @@ namespace muster::registry {
 /// Whether the node has no session or has fallen silent, and is not expected back within seconds.
 [[nodiscard]] bool is_down(const published_state& state, const std::string& node);
 [[nodiscard]] bool is_drained(const published_state& state, const std::string& node);
-/// Whether the node reports a failing disk, and is new enough to keep its servers running despite that.
+/// Whether the node reports a failing disk.
 [[nodiscard]] bool has_failing_disk(const published_state& state, const std::string& node);
 
 /// Runs the preflight check (`node_protocol::check_start`) for `next`, the server's future entry. Skips the check if
-/// the server does not serve now, or if its node is too old. An error names the server, and has the node's error code.
+/// the server does not serve now. An error names the server, and has the node's error code.
 void check_next_start(service& replica, const descriptor::server_entry& next, const admin_answer<void>& answer);
 /// Asks the server's node to take it out of service discovery. Does nothing if the server belongs to no service or
-/// replica group, or if the node is down or too old.
+/// replica group, or if the node is down.
 void withdraw(service& replica, const std::string& server, duration delay, const std::function<void()>& then);
 /// Returns a withdrawn server to service discovery, if it is still healthy. `delay` is the value that was passed to
 /// `withdraw`.
 void reinstate(service& replica, const std::string& server, duration delay, const std::function<void()>& then);
-/// Starts the server and waits until it is healthy; see `node_protocol::await_server_ready`. A node of release 0.1.0
-/// only starts the server. The server must then stay healthy for `stable_time`. An error names the server, and includes
-/// the last lines of its output.
+/// Starts the server and waits until it is healthy; see `node_protocol::await_server_ready`. The server must then stay
+/// healthy for `stable_time`. An error names the server, and includes the last lines of its output.
 void await_ready(service& replica, const std::string& server, duration stable_time, const admin_answer<void>& answer);
 /// The second part of `await_ready`: watches the server for `stable_time`. Call it on the strand, when the server has
 /// just passed its check.

@@ -15,7 +15,7 @@ std::optional<catalog::update_strategy> update_policy::strategy_to_store(
   if (!wanted && rolling_delay && rollout_kind == catalog::rollout_kind::update && !descriptor::has_copies(target)) {
     wanted = {.delay = *rolling_delay, .stable_time = stable_time};
   }
-  // Do not store the default strategy if it would apply anyway, so that release 0.6.0 can still read the application.
+  // Do not store the default strategy if it would apply anyway.
   return wanted && catalog::is_implied(*wanted, stored, target) ? std::nullopt : wanted;
 }
 

@@ -1,16 +1,15 @@
 #pragma once
 
 #include "muster/grid/catalog/change.hpp"
-#include "muster/grid/registry/replica/replica_directory.hpp"
+#include "muster/grid/registry/state/published_state.hpp"
 
 namespace muster::registry {
 
-/// Decides whether the master may propose a change, and adapts the change to the releases that the replicas run. Fails
-/// with:
+/// Decides whether the master may propose a change, and marks a change of an application for its history of versions.
+/// Fails with:
 /// - `permission_denied` for a deployment, unless `accepts_deployments`;
-/// - `conflict` for a change of an application during a migration from IceGrid;
-/// - `incompatible` if a known replica, or a node that would run one of the change's servers, is too old for it.
+/// - `conflict` for a change of an application during a migration from IceGrid.
 [[nodiscard]] result<void> admit_change(catalog::change& change, const published_state& state,
-                                        const replica_directory& replicas, bool accepts_deployments);
+                                        bool accepts_deployments);
 
 }  // namespace muster::registry

@@ -159,8 +159,6 @@ void publisher::show_stall(std::shared_ptr<const published_state> seen, const st
   current_.compare_exchange_strong(seen, std::move(state));
 }
 
-result<void> publisher::check_all_run(catalog::release needed) { return directory().check_all_run(needed, *current()); }
-
 const replica_directory& publisher::directory() {
   directory_.set_known(driver_.replica().known_replicas());
   return directory_;

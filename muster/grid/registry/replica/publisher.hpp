@@ -72,8 +72,6 @@ class publisher {
   [[nodiscard]] const replica_directory& directory();
   [[nodiscard]] replica_directory::views active_views() { return directory_.active_views(*current(), local()); }
   [[nodiscard]] replica_directory::views known_views() { return directory_.known_views(*current(), local()); }
-  /// Fails with `incompatible` unless all other replicas run at least the release `needed`.
-  [[nodiscard]] result<void> check_all_run(catalog::release needed);
 
   // Any thread may call the following functions.
   void set_cluster(std::shared_ptr<const services::cluster_state> cluster);

@@ -87,14 +87,20 @@ bool replica_directory::has_inactive() const {
   return std::ranges::any_of(known_, [this](const auto& one) { return active_->find(one.name) == nullptr; });
 }
 
-result<void> replica_directory::check_all_run(catalog::release needed, const published_state& state) const {
-  if (needed == catalog::any_release) return {};
+result<void> replica_directory::check_all_run(release needed, const published_state& state) const {
+  const auto refuse = [&](std::string_view kind, std::string_view other) {
+    return fail(
+        errc::incompatible,
+        "this change needs Muster {0}.{1} on every machine; upgrade {2} '{3}', or stop it and use `muster {2}s forget`",
+        needed.major, needed.minor, kind, other);
+  };
   for (const auto& replica : active_views(state, /*local=*/{})) {
-    if (replica.name == name() || catalog::is_at_least(replica.condition.version, needed)) continue;
-    return fail(errc::incompatible,
-                "this change needs Muster {} on every replica; upgrade replica '{}', or stop it and use `muster "
-                "replicas forget`",
-                catalog::to_string(needed), replica.name);
+    if (replica.name != name() && parse_release(replica.condition.version) < needed) {
+      return refuse("replica", replica.name);
+    }
+  }
+  for (const auto& node : state.nodes.nodes) {
+    if (parse_release(node.condition.daemon.version) < needed) return refuse("node", node.id());
   }
   return {};
 }
@@ -194,8 +200,6 @@ replica_directory::views replica_directory::examined_views(const published_state
       view.unreachable_at = tried->second;
       view.tried_by.insert(caller.published.name);
     }
-    view.ignores_revocations = !own_->revoked.empty() && view.name != name() &&
-                               !catalog::is_at_least(replica.condition.version, catalog::release_with::revocations);
   }
   return out;
 }

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "muster/base/event.hpp"
+#include "muster/base/release.hpp"
 #include "muster/grid/registry/state/published_state.hpp"
 #include "muster/grid/services/problems/findings.hpp"
 
@@ -48,9 +49,9 @@ class replica_directory {
   [[nodiscard]] const replica_report* find_known(const std::string& name) const;
   [[nodiscard]] bool has_inactive() const;
 
-  /// Fails with `incompatible` unless all other replicas run at least the release `needed`. A master also considers the
-  /// slaves that it only remembers.
-  [[nodiscard]] result<void> check_all_run(catalog::release needed, const published_state& state) const;
+  /// Fails with `incompatible` unless all other replicas and all connected nodes run at least the release `needed`. A
+  /// master also considers the slaves that it only remembers. Ask it before using a feature that `oldest_peer` lacks.
+  [[nodiscard]] result<void> check_all_run(release needed, const published_state& state) const;
 
   /// The active replicas and this one. A master adds the other slaves that it remembers.
   [[nodiscard]] views active_views(const published_state& state, const local_status& local) const;

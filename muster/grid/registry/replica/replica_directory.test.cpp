@@ -31,11 +31,18 @@ TEST_F(a_replica_directory, takes_the_replica_that_last_reported_slaves_for_the_
 }
 
 TEST_F(a_replica_directory, blocks_a_feature_while_an_old_replica_is_missing) {
-  directory.set_known({info_of(report_of("old", "0.6.0"))});
-  EXPECT_TRUE(directory.check_all_run({0, 6}, state));
-  EXPECT_THAT(directory.check_all_run({0, 7}, state).error().message, HasSubstr("upgrade replica 'old'"));
+  directory.set_known({info_of(report_of("old", "0.9.0"))});
+  EXPECT_TRUE(directory.check_all_run({0, 9}, state));
+  EXPECT_THAT(directory.check_all_run({0, 10}, state).error().message, HasSubstr("upgrade replica 'old'"));
   directory.set_known({});
-  EXPECT_TRUE(directory.check_all_run({0, 7}, state));
+  EXPECT_TRUE(directory.check_all_run({0, 10}, state));
+}
+
+TEST_F(a_replica_directory, blocks_a_feature_while_an_old_node_is_connected) {
+  state.nodes.nodes.set(catalog::ref<deployment::active_node>{
+      new deployment::active_node{{.name = "n"}, /*in_address=*/"", /*in_load=*/{}, {.daemon = {.version = "0.9.0"}}}});
+  EXPECT_TRUE(directory.check_all_run({0, 9}, state));
+  EXPECT_THAT(directory.check_all_run({0, 10}, state).error().message, HasSubstr("upgrade node 'n'"));
 }
 
 TEST_F(a_replica_directory, leaves_out_an_unreadable_report_and_counts_its_replica_as_old) {
@@ -44,7 +51,7 @@ TEST_F(a_replica_directory, leaves_out_an_unreadable_report_and_counts_its_repli
   EXPECT_EQ(activate({info_of(report_of("a")), unreadable}).size(), 1U);
   EXPECT_EQ(directory.active()->find("b"), nullptr);
   EXPECT_EQ(directory.members()->size(), 1U);
-  EXPECT_FALSE(directory.check_all_run({0, 2}, state));
+  EXPECT_FALSE(directory.check_all_run(oldest_peer, state));
 }
 
 TEST_F(a_replica_directory, prefers_its_own_report_to_the_masters_copy) {

@@ -13,10 +13,8 @@ std::string format_endpoints(byte_view encoded) {
   return catalog::endpoints_text((published.client.is_null() ? published.internal : published.client).view());
 }
 
-bool cannot_rejoin(byte_view encoded) {
-  const auto report = decode_replica_report(encoded);
-  return report && !report->condition.version.empty() &&
-         !catalog::is_at_least(report->condition.version, catalog::release_with::rejoin);
+std::string read_version(byte_view encoded) {
+  return decode_replica_report(encoded).value_or(replica_report{}).condition.version;
 }
 
 bool is_short_of_room(byte_view encoded) {
@@ -39,7 +37,7 @@ bool is_transient_change(byte_view encoded_before, byte_view encoded_after) {
 void add_report_readers(replication::options& options) {
   options.format_endpoints = format_endpoints;
   options.is_short_of_room = is_short_of_room;
-  options.cannot_rejoin = cannot_rejoin;
+  options.read_version = read_version;
   options.is_transient_change = is_transient_change;
 }
 

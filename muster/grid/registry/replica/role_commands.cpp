@@ -5,7 +5,6 @@
 
 #include <fmt/ranges.h>
 
-#include "muster/grid/catalog/release.hpp"
 #include "muster/grid/lineage/comparison.hpp"
 #include "muster/grid/node/protocol/histories.hpp"
 #include "muster/grid/node/protocol/peer_texts.hpp"
@@ -112,13 +111,6 @@ void role_commands::promote(const std::string& name, bool force, change_done ans
 }
 
 void role_commands::promote_here(const std::string& name, bool force, const change_done& answer) {
-  if (const auto checked = ports_.publisher.check_all_run(catalog::release_with::online_promotion); !checked) {
-    return answer(fail(checked.error()));
-  }
-  if (ports_.publisher.current()->accepts_changes && !ports_.publisher.current()->own_report->updated_rows().empty() &&
-      !ports_.publisher.check_all_run(catalog::release_with::rollout_log)) {
-    return answer(fail(errc::conflict, "the master is running a rolling update; try again when that has finished"));
-  }
   if (const auto fit = check_fit_to_succeed(*ports_.publisher.current(), name); !fit && !force) {
     return answer(fail(fit.error()));
   }
@@ -162,7 +154,7 @@ result<void> role_commands::check_against_nodes() const {
     fork = std::min(fork, found.fork);
     seen = std::max(seen, missing.history.serial);
   }
-  if (confirmers.empty()) return check_against_old_nodes();
+  if (confirmers.empty()) return {};
   const auto first_few = [](const std::set<std::string>& names) {
     const auto count = std::min(names.size(), node_protocol::missing_changes::names_max);
     const auto end = std::next(names.begin(), static_cast<std::ptrdiff_t>(count));
@@ -173,24 +165,6 @@ result<void> role_commands::check_against_nodes() const {
               "{}{}; promote a replica that has them, or use --force to discard them",
               own_name(), fork, seen, first_few(confirmers),
               servers.empty() ? "" : ", and the missing changes deploy or update server " + first_few(servers));
-}
-
-// Rejects the promotion if a node before 0.5.0 runs a server that this replica's database lacks. Such a node cannot
-// report that changes are missing, and would stop the server.
-result<void> role_commands::check_against_old_nodes() const {
-  const auto state = ports_.publisher.current();
-  for (const auto& server : state->nodes.leaving_servers) {
-    const auto* node = state->nodes.nodes.find(server.node);
-    const bool is_old =
-        node != nullptr && (!node->condition || !catalog::is_at_least(node->condition->daemon.version,
-                                                                      catalog::release_with::missing_change_reports));
-    if (!is_old || server.status.state != node_protocol::server_state::active) continue;
-    return fail(errc::conflict,
-                "'{}' stays a slave: it lacks the deployment of server '{}', which node '{}' runs; promote a replica "
-                "that has it, or use --force to discard that deployment",
-                own_name(), server.id(), server.node);
-  }
-  return {};
 }
 
 void role_commands::bootstrap(bool force, change_done answer) {

@@ -39,7 +39,6 @@ class role_commands {
   void handle_listening();
 
   /// Makes the replica `name` the master; see `replica::handle_promotion`. In addition, it fails:
-  /// - if a replica is too old for an online promotion, or too old to take over a running rollout;
   /// - without `force`, if this slave promotes itself without a master, the arbiter does not list it as in sync, and a
   ///   node has seen changes that it lacks;
   /// - without `force`, if the master works and `name` has a failing disk or an invalid certificate, or is unreachable.
@@ -74,7 +73,6 @@ class role_commands {
   /// Whether `successor` is this slave, and neither a master nor an arbiter can confirm that its data is complete.
   [[nodiscard]] bool would_replace_master(const std::string& successor) const;
   [[nodiscard]] result<void> check_against_nodes() const;
-  [[nodiscard]] result<void> check_against_old_nodes() const;
   /// Notifies the replication core if the nodes' reports show that this master lacks the grid's data.
   void listen_to_nodes(instant now);
   /// Whether this master is unchanged, and no slave or node follows it.

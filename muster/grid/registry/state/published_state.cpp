@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <map>
 
-#include "muster/grid/catalog/release.hpp"
-
 namespace muster::registry {
 
 std::set<std::string> replica_list::last_choices() const {
@@ -22,12 +20,6 @@ std::set<std::string> replica_list::last_choices() const {
   return out;
 }
 
-result<void> published_state::check_master_runs(catalog::release needed) const {
-  const auto* master = replicas->find(master_name);
-  if (master == nullptr || catalog::is_at_least(master->condition.version, needed)) return {};
-  return fail(errc::incompatible, "the master is too old for this request; upgrade it to Muster {} or later",
-              catalog::to_string(needed));
-}
 namespace {
 
 std::string client_address_of(const replica_report* replica) {

@@ -9,7 +9,6 @@
 #include <string_view>
 #include <vector>
 
-#include "muster/grid/catalog/release.hpp"
 #include "muster/grid/daemon/settings/registry_settings.hpp"
 #include "muster/grid/deployment/grid_state.hpp"
 #include "muster/grid/locator/view.hpp"
@@ -123,16 +122,13 @@ struct published_state {
            !is_stalled;
   }
 
-  /// Fails with `incompatible` if the master has announced a version before `needed`. Succeeds if there is no master.
-  [[nodiscard]] result<void> check_master_runs(catalog::release needed) const;
-
   /// Resolves a replica name from a client. The name `Master` is an alias of the current master.
   [[nodiscard]] std::string replica_meant_by(const std::string& name) const {
     return name == config::master_replica_name && !master_name.empty() ? master_name : name;
   }
 
   /// Returns the user who began or resumed the application's rollout, or nothing if the master is not running a rollout
-  /// of it. The name is empty if the master runs release 0.2.0.
+  /// of it.
   [[nodiscard]] std::optional<std::string> user_of_running_rollout(const catalog::application& application) const {
     const auto* master = replicas->find(master_name);
     if (!application.rollout || master == nullptr) return std::nullopt;

@@ -90,7 +90,9 @@ struct report_reader : record_reader<report_reader> {
     }
     get(report.published.has_user_account_mapper);
     if (in_.failed()) return fail(errc::corrupt, "the encoded endpoints of a replica are truncated");
-    get(report.condition.version);
+    // Only a report of the first release ends here. An empty version means that a replica has not announced its own
+    // yet.
+    report.condition.version = in_.at_end() ? "0.1.0" : in_.string();
     report.condition.disk = node_protocol::parse_disk_warning(in_.string());
     report.condition.certificate = node_protocol::parse_certificate_warning(in_.string());
     for (auto left = in_.u64(); left != 0 && !in_.failed(); --left) report.rollouts.push_back({.row_key = in_.u64()});

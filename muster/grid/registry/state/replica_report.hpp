@@ -20,34 +20,32 @@ namespace muster::registry {
 struct driven_rollout {
   std::string id{};
   std::uint64_t row_key{0};  ///< the database row of the application that is being updated; 0 for a rolling restart
-  std::string user{};        ///< who has begun or resumed the rollout; release 0.2.0 does not send it
-  std::string wait{};        ///< what the rollout is waiting for, or empty; sent since 0.8.0
+  std::string user{};        ///< who has begun or resumed the rollout
+  std::string wait{};        ///< what the rollout is waiting for, or empty
 
   friend bool operator==(const driven_rollout&, const driven_rollout&) = default;
 };
 
 /// The part of a replica's report that grows. Its members are encoded in order, and a reader leaves the defaults of
-/// those that an older release has not sent. So **add a field as the last member**, and never extend a nested struct.
+/// those that an older release has not sent or stored. So **add a field as the last member**, and never extend a nested
+/// struct.
 struct report_tail {
   bool refuses_changes{false};  ///< this master cannot acknowledge changes now
 
-  // Since 0.4.0:
   /// Maps each slave that a master remembers or rejects to the reason for the rejection, or to an empty string.
   std::map<std::string, std::string> slaves{};
   agents::roster_summary roster{};
   /// Maps each replica whose data or role conflicts with this replica's to a message for the operator.
   std::map<std::string, std::string> conflicts{};
 
-  trust::revocations revoked{};  ///< the revoked certificates; since 0.5.0
-  /// The first file of diverged changes that an operator has yet to apply or discard; since 0.6.0.
+  trust::revocations revoked{};  ///< the revoked certificates
+  /// The first file of diverged changes that an operator has yet to apply or discard.
   std::string undecided_tail{};
 
-  // Since 0.8.0:
   /// The slaves whose storage is full. Such a slave lists itself, and its master passes the names on.
   std::vector<std::string> full_slaves{};
   std::vector<driven_rollout> rollouts{};  ///< only their waits are encoded here, and the rest in the report's head
 
-  // Since 0.9.0:
   std::vector<problems::reported_problem> problems{};  ///< the problems that this replica has found itself
   /// Maps each active replica to which this one cannot open a connection to the addresses that it has tried.
   std::map<std::string, std::string> unreachable{};
@@ -63,7 +61,6 @@ struct replica_report : report_tail {
   locator::active_replica published{};
   std::string host{};  ///< the machine's name, for `IceGrid::RegistryInfo`
 
-  // Release 0.1.0 sends nothing beyond this point.
   node_protocol::daemon_condition condition{};
   bool pauses_removal{false};  ///< this replica has paused the automatic removal of failing instances
   std::string url{};           ///< the URL of the replica's HTTP server

@@ -33,6 +33,7 @@ TEST(a_replicas_report, has_the_golden_bytes_with_each_appended_part) {
                       .admin_session_manager = proxy_of("a"),
                       .has_user_account_mapper = true};
   sample.host = "h";
+  sample.condition.version = "0.1.0";
   expect_golden_report("endpoints", sample);
 
   sample.condition = {

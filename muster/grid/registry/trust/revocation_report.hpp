@@ -14,7 +14,7 @@ namespace muster::registry {
 
 /// A replica or a node that is not known to have stored a revocation.
 struct pending_daemon {
-  enum class reason : std::uint8_t { unconfirmed, absent, too_old };
+  enum class reason : std::uint8_t { unconfirmed, absent };
 
   std::string_view kind;  ///< "replica" or "node"
   std::string name;

@@ -321,11 +321,8 @@ std::optional<std::string> reason_to_step_down(const self_description& self, con
   const auto found = compare(self.history, other.history);
   if (is_starting_master(other) || other.phase == phase::read_only) return std::nullopt;
   // A master on a restored or cloned database steps down for the master of the original, unless the copy has already
-  // replaced the original. It does not do so for a master older than 0.4.0 (recognized by its missing digest), because
-  // that master steps down itself when it meets a copy.
-  if (is_serving_master(other) && other.evidence.digest && is_stray_copy(self, other)) {
-    return copy_message(other).text();
-  }
+  // replaced the original.
+  if (is_serving_master(other) && is_stray_copy(self, other)) return copy_message(other).text();
   if (found.copy == copy_side::other && (!has_succeeded(other, self) || self.evidence.has_active_slaves)) {
     return std::nullopt;
   }

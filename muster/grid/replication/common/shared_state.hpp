@@ -12,6 +12,7 @@
 #include "muster/base/instant.hpp"
 #include "muster/base/invariant.hpp"
 #include "muster/base/prng.hpp"
+#include "muster/base/release.hpp"
 #include "muster/base/uuid.hpp"
 #include "muster/grid/replication/checks/emptiness_check.hpp"
 #include "muster/grid/replication/common/condition.hpp"
@@ -142,6 +143,12 @@ struct shared_state {
   [[nodiscard]] std::string location_suffix(const self_description& other) const {
     const std::string location = options.format_endpoints ? options.format_endpoints(other.endpoints) : std::string{};
     return location.empty() ? location : fmt::format(" ('{}' is at {})", other.name, location);
+  }
+
+  /// Fails if the endpoints that another replica has just sent show a release before `oldest_peer`. Never check stored
+  /// endpoints, because the replica may have been upgraded since.
+  [[nodiscard]] result<void> check_release(std::string_view name, byte_view its_endpoints) const {
+    return options.read_version ? check_peer_release(name, options.read_version(its_endpoints)) : result<void>{};
   }
 
   void send(peer_id to, message content, std::uint8_t version = handshake_version) {

@@ -20,6 +20,9 @@ bool is_from_same_slave(const slave_session& session, const open& received) {
 std::optional<log_shipper::objection> log_shipper::reason_to_refuse(const open& received,
                                                                     const follow_verdict& verdict) const {
   const self_description self = shared_.describe_self();
+  if (const auto recent = shared_.check_release(received.from.name, received.from.endpoints); !recent) {
+    return objection{refusal::no_common_version, recent.error().message};
+  }
   if (!common_version(shared_.options.versions, received.from.versions)) {
     return objection{refusal::no_common_version, no_common_version_message(self, received.from)};
   }

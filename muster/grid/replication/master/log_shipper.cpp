@@ -44,6 +44,9 @@ void log_shipper::handle_appended(peer_id from, const appended& received, instan
   }
   slave->matched = received.last;
   if (received.endpoints && *received.endpoints != slave->info.endpoints) {
+    if (const auto recent = shared_.check_release(slave->info.name, *received.endpoints); !recent) {
+      return close_session(*slave, refusal::no_common_version, recent.error().message, now);
+    }
     slave->info.endpoints = *received.endpoints;
     shared_.journal.remember_replica(slave->info, now);
     if (slave->stage == session_stage::active) refresh_replica_set(now);

@@ -8,8 +8,9 @@
 
 namespace muster::replication {
 
-/// The protocol versions that this build supports for a session between a master and a slave.
-inline constexpr version_range supported_versions{.min = 1, .max = 1};
+/// The protocol versions that this build supports for a session between a master and a slave. Both have the
+/// same messages. Version 2 exists so that a later release can refuse 0.9.0 by its number.
+inline constexpr version_range supported_versions{.min = 1, .max = 2};
 
 /// The version byte of the handshake messages: `describe`, `description`, `open` and `refused`. It never changes, so
 /// these messages may only gain fields at their end.

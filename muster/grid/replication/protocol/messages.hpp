@@ -75,7 +75,7 @@ struct replica_set {
   friend bool operator==(const replica_set&, const replica_set&) = default;
 };
 
-/// The data that distinguishes a replica from a clone of it. Only the handshake carries it, and only from 0.4.0 on.
+/// The data that distinguishes a replica from a clone of it. Only the handshake carries it.
 struct evidence {
   bool has_active_slaves{false};
   std::optional<std::uint64_t> digest{};       ///< the sum of the checksums of all rows; see `store::digest`
@@ -105,7 +105,7 @@ struct self_description {
 struct describe {
   std::uint64_t round{0};  ///< numbers the sender's searches for other replicas; the answer repeats it
   self_description from;
-  std::vector<std::string> remembered{};  ///< the names of the sender's known replicas; releases before 0.4.0 send none
+  std::vector<std::string> remembered{};  ///< the names of the sender's known replicas
   friend bool operator==(const describe&, const describe&) = default;
 };
 
@@ -146,7 +146,7 @@ enum class refusal : std::uint8_t {
   session_unwanted,   ///< e.g. the sender is shutting down or rejects a certificate; printed as "asked_to_leave"
   storage,            ///< the sender's storage refused a change; the message says why
   cannot_apply,       ///< the sender cannot apply a change or a snapshot
-  handed_over,  ///< only in `closed`, and from Muster 0.2 on: the master has resigned, and the receiver succeeds it
+  handed_over,        ///< only in `closed`: the master has resigned, and the receiver succeeds it
 };
 
 [[nodiscard]] std::string_view to_string(refusal value) noexcept;
@@ -174,8 +174,7 @@ struct opened {
   std::uint8_t version{1};
   catch_up_plan plan{catch_up_plan::log};
   self_description from;
-  /// The serving replicas. In a session that copies the database, it holds all replicas that the sender knows (since
-  /// 0.4.0).
+  /// The serving replicas. In a session that copies the database, it holds all replicas that the sender knows.
   replica_set replicas;
   friend bool operator==(const opened&, const opened&) = default;
 };
@@ -239,8 +238,7 @@ struct closed {
 };
 
 /// Carries an operator's order to copy the master's database, or the replica's answer. The master repeats the order
-/// until it has the outcome, and the replica answers each time. The message needs no session, and must not be sent to
-/// releases before 0.6.0.
+/// until it has the outcome, and the replica answers each time. The message needs no session.
 struct rejoin {
   enum class step : std::uint8_t { order, working, done, failed };
 

@@ -115,6 +115,9 @@ void database_copy::handle_opened(peer_id from, const opened& received, instant 
   if (!is_awaited(received.attempt, from)) return shared_.decline_session(from, received.session);
   session_ = received;
   const auto& source = received.from;
+  if (const auto recent = shared_.check_release(source.name, source.endpoints); !recent) {
+    return give_up(refusal::no_common_version, recent.error().message);
+  }
   if (!common_version(shared_.options.versions, {received.version, received.version})) {
     return give_up(refusal::no_common_version, no_common_version_message(shared_.describe_self(), source));
   }

@@ -246,7 +246,7 @@ TEST_F(a_database_copy, tells_the_source_when_it_is_stopped_and_stores_nothing_m
 struct a_rejoin_command : ::testing::Test {
   a_rejoin_command() {
     auto master = cluster::defaults("M", role::master);
-    master.cannot_rejoin = [this](byte_view) { return is_slave_old; };
+    master.read_version = [this](byte_view) { return is_slave_old ? "0.5.0" : "0.9.0"; };
     grid.start(master);
     grid.start(cluster::defaults("A", role::slave));
     grid.run(5s);
@@ -386,9 +386,9 @@ TEST_F(a_rejoin_command, for_another_replica_is_refused_by_a_slave) {
   EXPECT_TRUE(grid.is("M", phase::serving));
 }
 
-TEST_F(a_rejoin_command, is_not_sent_to_a_release_that_lacks_it) {
+TEST_F(a_rejoin_command, is_not_sent_to_a_release_that_is_too_old) {
   is_slave_old = true;
-  expect_failure("M", command("M", "A"), errc::incompatible, "--initdb-from-replica M");
+  expect_failure("M", command("M", "A"), errc::incompatible, "'A' runs Muster 0.5.0");
   EXPECT_TRUE(grid.is("A", phase::active));
 }
 

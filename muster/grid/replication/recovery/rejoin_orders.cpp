@@ -2,8 +2,6 @@
 
 #include <chrono>
 
-#include "muster/base/shell_word.hpp"
-
 namespace muster::replication {
 namespace {
 
@@ -28,12 +26,7 @@ result<void> rejoin_orders::begin(ticket id, const std::string& name, instant no
 void rejoin_orders::observe(peer_id from, const self_description& other) {
   const auto found = by_name_.find(other.name);
   if (found == by_name_.end()) return;
-  if (shared_.options.cannot_rejoin && shared_.options.cannot_rejoin(other.endpoints)) {
-    return finish(found, fail(errc::incompatible,
-                              "replica '{}' is older than 0.6.0, and does not support this command; start it once with "
-                              "--initdb-from-replica {}",
-                              other.name, shell_word(shared_.options.name)));
-  }
+  if (const auto recent = shared_.check_release(other.name, other.endpoints); !recent) return finish(found, recent);
   order& open_order = found->second;
   const bool is_first = open_order.process.is_none();
   if (is_first) open_order.process = other.incarnation;

@@ -18,8 +18,7 @@ bool is_call_of_former_grid(const shared_state& own, const describe& received) {
 }
 
 bool is_call_for_other_replica(const shared_state& own, const describe& received) {
-  // Releases before 0.4.0 send no names. They are recognised by their missing digest.
-  return received.from.evidence.digest && std::ranges::count(received.remembered, own.options.name) == 0;
+  return std::ranges::count(received.remembered, own.options.name) == 0;
 }
 
 bool can_restore_from(const shared_state& own, const self_description& other) {

@@ -264,7 +264,10 @@ bool follower::accept(const opened& received, follow_verdict& verdict, instant n
   verdict = check_follow(self, received.from);
   refusal reason = refusal::cannot_apply;
   std::string text;
-  if (!common_version(self.versions, {received.version, received.version})) {
+  if (const auto recent = shared_.check_release(received.from.name, received.from.endpoints); !recent) {
+    reason = refusal::no_common_version;
+    text = recent.error().message;
+  } else if (!common_version(self.versions, {received.version, received.version})) {
     reason = refusal::no_common_version;
     text = no_common_version_message(self, received.from);
   } else if (verdict.refused) {

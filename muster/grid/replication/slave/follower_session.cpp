@@ -80,6 +80,13 @@ void follower::handle_append(peer_id from, append received, instant now) {
     return;  // an old duplicate: the master sends no changes until this replica is ready for them
   }
   update_from_master(received, now);
+  // A master that was still starting when the session opened announces its version only now.
+  if (received.replicas) {
+    if (const auto recent = shared_.check_release(session_->master.name, session_->master.endpoints); !recent) {
+      end_session(refusal::no_common_version, recent.error().message);
+      return lose_master(recent.error().message, now);
+    }
+  }
   if (!shared_.is_store_idle()) {
     // Keep this message until the current write to the store ends. It is enough to keep one message, because the
     // master sends only one batch of changes at a time. But a heartbeat must not overwrite that batch.

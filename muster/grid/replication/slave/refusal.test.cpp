@@ -145,7 +145,7 @@ TEST_F(refusals, a_refusal_for_lack_of_a_common_version_names_the_replica_to_upg
   EXPECT_EQ(answer->reason, refusal::no_common_version);
   EXPECT_NE(answer->message.find("Upgrade 'B'"), std::string::npos);
   open newer_slave = open_request("C");
-  newer_slave.from.versions = {2, 9};
+  newer_slave.from.versions = {3, 9};
   EXPECT_NE(answer_to<refused>(newer_slave)->message.find("Upgrade 'M'"), std::string::npos);
 }
 

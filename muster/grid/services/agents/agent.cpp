@@ -4,7 +4,6 @@
 #include <chrono>
 #include "muster/base/invariant.hpp"
 #include "muster/base/overloaded.hpp"
-#include "muster/grid/catalog/registration_rules.hpp"
 #include "muster/grid/deployment/observation/map_difference.hpp"
 
 namespace muster::agents {
@@ -22,16 +21,6 @@ constexpr duration session_retry_delay = std::chrono::seconds{30};
 /// seconds that a DNS query may wait.
 constexpr duration stored_snapshot_delay = std::chrono::seconds{2};
 constexpr duration reload_time_max = std::chrono::seconds{30};
-
-/// Trims a report to the host's least healthy checks, for an old replica (before `version_with_confirmers`) that would
-/// reject a host with too many checks.
-machine_report for_old_replica(machine_report report) {
-  if (!report.host || report.host->checks.size() <= catalog::checks_max) return report;
-  auto& checks = report.host->checks;
-  std::ranges::stable_sort(checks, std::greater{}, [](const auto& check) { return check.last.status; });
-  checks.resize(catalog::checks_max);
-  return report;
-}
 
 machine_report report_of(const catalog::hosted& before, const catalog::hosted& after) {
   machine_report out{.is_whole = !before.host};
@@ -90,8 +79,8 @@ void agent::handle_session(const session_event& happened, instant now) {
   using enum session_event::kind;
   const auto link = happened.link;
   if (happened.what == opened) {
-    replicas_.handle_opened(link, happened.peer, happened.version >= node_protocol::version_with_confirmers, now);
-    send_report({link}, report_of(/*before=*/{}, reported_));
+    replicas_.handle_opened(link, happened.peer, now);
+    send({link}, versioned_report{version_, report_of(/*before=*/{}, reported_)});
     if (is_stopping_) send({link}, farewell{});
     return;
   }
@@ -135,6 +124,7 @@ void agent::receive(link_id link, to_agent message, instant now) {
                  [&](staleness_notice& told) { replicas_.handle_staleness(link, told); },
                  [&](live_agents& given) { confirmation_.handle(link, given); },
                  [&](machine_status& given) { confirmation_.handle(link, std::move(given), now); },
+                 [](topic_update& /*sent only inside other messages*/) {},
                  [&](auto& update) {
                    if (is_from_source) mirror_.handle(std::move(update));
                  },
@@ -241,18 +231,10 @@ void agent::report() {
   const auto& shown = local_.shown();
   if (shown.host == reported_.host && shown.instances.is_same_as(reported_.instances)) return;
   ++version_.counter;
-  send_report(replicas_.links(), report_of(reported_, shown));
+  send(replicas_.links(), versioned_report{version_, report_of(reported_, shown)});
   reported_ = shown;
   mirror_.own().handle_local(shown);
   if (subscribed_) send({*subscribed_}, sync_mark{++marks_sent_});
-}
-
-void agent::send_report(const std::vector<link_id>& links, machine_report changes) {
-  std::vector<link_id> new_peers;
-  std::vector<link_id> old_peers;
-  for (const auto link : links) (replicas_.can_testify(link) ? new_peers : old_peers).push_back(link);
-  if (!old_peers.empty()) send(std::move(old_peers), for_old_replica(changes));
-  send(std::move(new_peers), versioned_report{version_, std::move(changes)});
 }
 
 void agent::answer(const std::vector<std::pair<ticket, result<void>>>& answers, instant now) {

@@ -87,7 +87,6 @@ class agent {
   void receive(link_id link, to_agent message, instant now);
   void follow_source(instant now);
   void report();
-  void send_report(const std::vector<link_id>& links, machine_report changes);
   void answer(const std::vector<std::pair<ticket, result<void>>>& answers, instant now);
   void note_contact(instant now);
   void publish();

@@ -74,6 +74,9 @@ class an_agent : public ::testing::Test {
     core.handle_session({event_kind::data, link, "", encode(message)}, now);
     turn();
   }
+  void receive_topic(topic_update update, link_id link = first_link) {
+    receive(stamped_update{std::move(update)}, link);
+  }
   void meet(link_id link, std::uint64_t agents_heard = 1) {
     heard_at[link] = now;
     core.handle_session({event_kind::opened, link, "replica"}, now);
@@ -85,7 +88,7 @@ class an_agent : public ::testing::Test {
   }
   void follow(const std::string& topic) {
     core.handle_want(topic, now);
-    receive(topic_update{topic, /*is_whole=*/true, {}, {{.key = "other", .record = record_of(topic)}}});
+    receive_topic({topic, /*is_whole=*/true, {}, {{.key = "other", .record = record_of(topic)}}});
   }
   [[nodiscard]] const catalog::registration* own(const std::string& id) const {
     const auto* found = known->snapshot.local.instances.get(id);
@@ -189,7 +192,7 @@ TEST_F(an_agent, drops_an_unwanted_topic_only_while_it_has_a_source) {
   EXPECT_EQ(known->of_topic("db"), coverage::unknown);
   pass(seconds{5}, {first_link});
   receive(summary_update{/*is_whole=*/true});
-  receive(topic_update{"web", /*is_whole=*/true, {}, {{.key = "other", .record = record_of("web")}}});
+  receive_topic({"web", /*is_whole=*/true, {}, {{.key = "other", .record = record_of("web")}}});
   pass(seconds{65}, {first_link});
   EXPECT_EQ(known->of_topic("web"), coverage::awaited);
   EXPECT_EQ(known->snapshot.services.find("web"), nullptr);
@@ -199,7 +202,7 @@ TEST_F(an_agent, keeps_the_hosts_until_both_topics_that_have_them_are_dropped) {
   connect();
   for (const auto topic : {everything, all_hosts}) {
     core.handle_want(std::string{topic}, now);
-    receive(topic_update{.topic = std::string{topic}, .is_whole = true, .changed_hosts = {host_named("b")}});
+    receive_topic({.topic = std::string{topic}, .is_whole = true, .changed_hosts = {host_named("b")}});
     pass(std::chrono::minutes{20}, {first_link});
   }
   EXPECT_NE(known->snapshot.services.find_host("b"), nullptr);
@@ -219,7 +222,7 @@ TEST_F(an_agent, does_not_believe_a_replica_that_has_just_returned) {
   connect();
   follow("web");
   pass(seconds{20}, {});
-  receive(topic_update{.topic = "web", .removed = {{"web", "other"}}});
+  receive_topic({.topic = "web", .removed = {{"web", "other"}}});
   EXPECT_NE(known->snapshot.services.find("web"), nullptr);
   EXPECT_FALSE(known->has_source);
   pass(seconds{1}, {first_link});
@@ -239,14 +242,14 @@ TEST_F(an_agent, does_not_call_an_old_snapshot_fresh_before_a_new_source_has_rep
   pass(seconds{5}, {second_link});
   receive(summary_update{/*is_whole=*/true}, second_link);
   EXPECT_FALSE(known->has_source);
-  receive(topic_update{"web", /*is_whole=*/true}, second_link);
+  receive_topic({"web", /*is_whole=*/true}, second_link);
   EXPECT_TRUE(known->has_source);
 }
 
 TEST_F(an_agent, does_not_call_a_machine_silent_while_a_replica_that_may_hear_it_starts) {
   const auto open = [this](link_id link, bool knows_services) {
     heard_at[link] = now;
-    core.handle_session({event_kind::opened, link, "replica", {}, node_protocol::version_with_confirmers}, now);
+    core.handle_session({event_kind::opened, link, "replica"}, now);
     receive(replica_summary{1, knows_services}, link);
   };
   open(first_link, /*knows_services=*/true);
@@ -280,7 +283,7 @@ TEST_F(an_agent, does_not_stop_reporting_to_a_replica_that_it_cannot_read) {
   connect();
   core.handle_session({event_kind::data, first_link, "", {0xff}}, now);
   edit(with_ttl("web"));
-  EXPECT_TRUE(sent<machine_report>());
+  EXPECT_TRUE(sent<versioned_report>());
   EXPECT_FALSE(known->has_source);
 }
 
@@ -334,10 +337,10 @@ class an_agent_with_a_copy : public an_agent {
   an_agent_with_a_copy() {
     connect();
     core.handle_want("web", now);
-    receive(topic_update{"web",
-                         /*is_whole=*/true,
-                         {*with_presence(host_named("a"), /*is_heard=*/true)},
-                         {{"copy", services::source::deployed, record_of("web"), {}, "a", "server", 0}}});
+    receive_topic({"web",
+                   /*is_whole=*/true,
+                   {*with_presence(host_named("a"), /*is_heard=*/true)},
+                   {{"copy", services::source::deployed, record_of("web"), {}, "a", "server", 0}}});
   }
   void report(node_protocol::server_state state, std::uint16_t port, bool awaits_check = false) {
     core.handle_server({.id = "server", .state = state, .condition = {.awaits_check = awaits_check}, .port = {port}});
@@ -386,7 +389,8 @@ class a_hub : public ::testing::Test {
     turn();
   }
   void receive(const from_agent& message) { happen(event_kind::data, encode(message)); }
-  void connect() { receive(machine_report{/*is_whole=*/true, host_named("a"), {record_of("web")}}); }
+  void receive_report(machine_report report) { receive(versioned_report{.report = std::move(report)}); }
+  void connect() { receive_report({/*is_whole=*/true, host_named("a"), {record_of("web")}}); }
   void pass(duration time) {
     now += time;
     turn();
@@ -416,7 +420,7 @@ TEST_F(a_hub, does_not_lose_an_agent_that_was_removed_while_its_session_lasted) 
   happen(event_kind::silent);
   pass(seconds{10});
   EXPECT_EQ(status_of("web"), std::nullopt);
-  receive(machine_report{.changed = {record_of("db")}});
+  receive_report({.changed = {record_of("db")}});
   happen(event_kind::responsive);
   pass(seconds{60});
   EXPECT_EQ(status_of("web"), health::passing);
@@ -438,13 +442,13 @@ TEST_F(a_hub, does_not_drop_the_last_topic_of_an_agent_that_also_follows_everyth
   subscribe wanted{{std::string{everything}}};
   for (std::size_t i = 0; i < topics_max + 5; ++i) wanted.topics.push_back(std::to_string(i));
   receive(wanted);
-  EXPECT_EQ(count_sent<topic_update>(), topics_max + 1);
+  EXPECT_EQ(count_sent<stamped_update>(), topics_max + 1);
 }
 
 TEST_F(a_hub, takes_itself_for_partitioned_only_if_several_machines_fall_silent_at_once) {
   const auto tell = [this](std::uint64_t number, event_kind what) {
     const auto name = "m" + std::to_string(number);
-    const from_agent report = machine_report{/*is_whole=*/true, host_named(name)};
+    const from_agent report = versioned_report{.report = {/*is_whole=*/true, host_named(name)}};
     core.handle_session({what, link_id{number}, name, encode(report)}, now);
   };
   for (const std::uint64_t number : {1U, 2U, 3U}) tell(number, event_kind::data);
@@ -488,7 +492,7 @@ TEST_F(a_hub, ends_the_calls_and_the_presence_of_an_agent_that_sends_a_malformed
 }
 
 TEST_F(a_hub, files_a_report_under_the_name_of_its_session_and_skips_invalid_instances) {
-  receive(machine_report{/*is_whole=*/true, host_named("b"), {record_of("web"), record_of("")}});
+  receive_report({/*is_whole=*/true, host_named("b"), {record_of("web"), record_of("")}});
   EXPECT_TRUE(builder.current().find_host("a") && !builder.current().find_host("b"));
   EXPECT_EQ(builder.current().by_name.size(), 1U);
 }

@@ -50,7 +50,6 @@ void feed::forget(link_id link) {
   const auto& machines = machines_of_[link];
   handle(link, change_machine_watches{.dropped = {machines.begin(), machines.end()}});
   machines_of_.erase(link);
-  stamped_.erase(link);
 }
 
 void feed::handle(link_id link, const unsubscribe& /*message*/) {
@@ -119,11 +118,7 @@ void feed::send_topic(const link_set& links, const std::string& topic, const ser
       out.stamps.push_back(std::move(stamp));
     }
   }
-  std::vector<link_id> new_peers;
-  std::vector<link_id> old_peers;
-  for (const auto link : links) (stamped_.contains(link) ? new_peers : old_peers).push_back(link);
-  if (!old_peers.empty()) messages_.push_back({std::move(old_peers), encode(to_agent{out.update})});
-  if (!new_peers.empty()) messages_.push_back({std::move(new_peers), encode(to_agent{std::move(out)})});
+  send(links, std::move(out));
 }
 
 void feed::testify(const services::view& before, const directory& reports) {

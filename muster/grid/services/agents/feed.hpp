@@ -18,10 +18,6 @@ class feed {
   void handle(link_id link, const sync_mark& message) { marks_.emplace_back(link, message); }
   void handle(link_id link, const unsubscribe& message);
   void handle(link_id link, const change_machine_watches& message);
-  /// From now on, includes each machine's liveness and version in the updates on this link. Call it when the agent has
-  /// shown that it supports them, by sending a `versioned_report`.
-  void use_stamps(link_id link) { stamped_.insert(link); }
-  [[nodiscard]] bool uses_stamps(link_id link) const { return stamped_.contains(link); }
   /// Removes all subscriptions of a link. Call it when the agent's session has ended.
   void forget(link_id link);
 
@@ -55,7 +51,6 @@ class feed {
   // The links that still wait for the full state.
   link_set new_subscribers_;
   std::map<std::string, link_set, std::less<>> new_followers_;
-  link_set stamped_;
   std::map<link_id, std::set<std::string>> machines_of_;
   std::map<std::string, machine_watch> machine_watches_;  ///< the subscriptions to single machines, by machine name
   std::vector<std::pair<link_id, sync_mark>> marks_;

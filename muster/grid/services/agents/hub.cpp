@@ -38,7 +38,7 @@ void hub::handle_staleness(bool is_stale, instant now) {
 void hub::handle_session(const session_event& happened, instant now) {
   using enum session_event::kind;
   const auto& agent = happened.peer;
-  if (happened.what == data) sessions_.try_emplace(agent, session{happened.link, happened.version});
+  if (happened.what == data) sessions_.try_emplace(agent, session{happened.link});
   const auto found = sessions_.find(agent);
   if (found == sessions_.end()) return;  // the peer is a standalone node, not an agent
   auto& from = found->second;
@@ -66,10 +66,8 @@ result<void> hub::receive(const std::string& agent, session& from, byte_view con
   if (!message) return fail(message.error());
   const auto link = from.link;
   if (!std::exchange(from.has_reported, true)) {
-    const auto* versioned = std::get_if<versioned_report>(&*message);
-    if (versioned != nullptr) feed_.use_stamps(link);
-    const auto* first = versioned != nullptr ? &versioned->report : std::get_if<machine_report>(&*message);
-    if (first == nullptr || !first->is_whole) {
+    const auto* first = std::get_if<versioned_report>(&*message);
+    if (first == nullptr || !first->report.is_whole) {
       return fail(errc::invalid_argument,
                   "the agent's first message is not a full report of its state; check that the agent and the replica "
                   "run compatible versions of Muster");
@@ -78,9 +76,7 @@ result<void> hub::receive(const std::string& agent, session& from, byte_view con
   }
   result<void> outcome;
   std::visit(overloaded{
-                 [&](machine_report& report) {
-                   outcome = directory_.handle_report(agent, {/*version=*/{}, std::move(report)}, now);
-                 },
+                 [](machine_report& /*sent only inside a `versioned_report`*/) {},
                  [&](versioned_report& report) { outcome = directory_.handle_report(agent, std::move(report), now); },
                  [&](live_agents_request&) {
                    ready_.messages.push_back({{link}, encode(live_agents{directory_.names_heard()})});
@@ -128,7 +124,7 @@ void hub::send_staleness(instant now) {
   std::vector<link_id> links;
   for (const auto& [agent, known] : sessions_) {
     const bool is_news = has_changed || std::ranges::count(newcomers_, known.link) != 0;
-    if (is_news && known.version >= node_protocol::version_with_staleness) links.push_back(known.link);
+    if (is_news) links.push_back(known.link);
   }
   if (!links.empty()) ready_.messages.push_back({std::move(links), encode(staleness_)});
 }
@@ -158,7 +154,6 @@ void hub::send_replica_summary(const replica_summary& current, instant now) {
   }
   // Send a new agent the values that were last broadcast, not the current ones. If a current value changed back before
   // the next broadcast, nothing would be sent, and the new agent would keep the wrong value.
-  std::erase_if(for_live_digest, [this](link_id link) { return !feed_.uses_stamps(link); });
   if (!for_live_digest.empty()) ready_.messages.push_back({std::move(for_live_digest), encode(live_digest_)});
   if (!for_replica_summary.empty()) {
     ready_.messages.push_back({std::move(for_replica_summary), encode(replica_summary_)});

@@ -58,7 +58,6 @@ class hub {
  private:
   struct session {
     link_id link;
-    std::uint32_t version{0};
     bool has_reported{false};
     bool is_rejected{false};
   };

@@ -38,8 +38,7 @@ struct machine_report {
   std::vector<std::string> removed{};
 };
 
-/// The version of a machine's reported state, for comparing reports by age. An agent of release 0.3.0 always has the
-/// version 0.
+/// The version of a machine's reported state, for comparing reports by age.
 struct machine_version {
   std::uint64_t incarnation{0};  ///< derived from the wall clock at the agent's start, so it almost always rises
   std::uint64_t counter{0};
@@ -47,8 +46,6 @@ struct machine_version {
   friend auto operator<=>(const machine_version&, const machine_version&) = default;
 };
 
-/// A `machine_report` with its version, used since the protocol version `version_with_confirmers`. It also tells the
-/// replica that this agent understands the newer messages `stamped_update` and `live_agents_digest`.
 struct versioned_report {
   machine_version version{};
   machine_report report{};
@@ -100,6 +97,7 @@ struct http_cancel {
   std::uint64_t id{0};
 };
 
+/// A bare `machine_report` is never sent. It holds its position, because positions are the kinds on the wire.
 using from_agent =
     std::variant<machine_report, farewell, subscribe, unsubscribe, change_topics, sync_mark, http_call, http_cancel,
                  services::wake_request, versioned_report, change_machine_watches, live_agents_request>;
@@ -121,8 +119,7 @@ struct replica_summary {
   friend bool operator==(const replica_summary&, const replica_summary&) = default;
 };
 
-/// Tells the agent whether the replica is stale, which the agent cannot always detect itself. It exists since the
-/// protocol version `version_with_staleness`.
+/// Tells the agent whether the replica is stale, which the agent cannot always detect itself.
 struct staleness_notice {
   bool is_stale{false};  ///< the replica knows that it may be missing changes
 };
@@ -227,6 +224,7 @@ struct http_answer {
   std::vector<http_header> headers{};
 };
 
+/// A bare `topic_update` is never sent either.
 using to_agent =
     std::variant<rejection, replica_summary, grid_facts, summary_update, topic_update, sync_mark, http_answer,
                  live_agents_digest, live_agents, stamped_update, machine_status, staleness_notice>;

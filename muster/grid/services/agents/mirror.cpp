@@ -121,12 +121,6 @@ bool mirror::accepts(const topic_update& update) {
   return found->second.is_current;
 }
 
-void mirror::handle(topic_update update) {
-  if (!accepts(update)) return;
-  stamps_ = {};
-  apply(std::move(update), /*stamped=*/nullptr);
-}
-
 void mirror::handle(stamped_update received) {
   if (!accepts(received.update)) return;
   std::set<std::string_view> stamped;

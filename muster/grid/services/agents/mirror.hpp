@@ -42,9 +42,6 @@ class mirror {
   void handle_want(const std::string& topic, instant now);
   void handle(const summary_update& update);
   void handle(stamped_update received);
-  /// Applies an update from a replica of release 0.3.0. Such an update has no machine versions (stamps), so it is
-  /// accepted without verification.
-  void handle(topic_update update);
   void drop_unwanted(instant now);
 
   /// Returns the `subscribe` message to send when the agent switches to another replica. The current data stays until

@@ -27,8 +27,8 @@ constexpr duration session_gap_max = std::chrono::seconds{1};
 
 }  // namespace
 
-void source_choice::handle_opened(link_id link, const std::string& replica_name, bool can_testify, instant now) {
-  replicas_[link] = {replica_name, replica_name == own_name_, prng{seed_ ^ link.value()}(), can_testify};
+void source_choice::handle_opened(link_id link, const std::string& replica_name, instant now) {
+  replicas_[link] = {replica_name, replica_name == own_name_, prng{seed_ ^ link.value()}()};
   begin_probation(link, now);
 }
 
@@ -116,7 +116,7 @@ std::vector<link_id> source_choice::links() const {
 std::map<link_id, std::uint64_t> source_choice::confirmers(instant now) const {
   std::map<link_id, std::uint64_t> out;
   for (const auto& [link, one] : replicas_) {
-    if (one.can_testify && can_serve(one, now)) out.emplace(link, one.present.digest);
+    if (can_serve(one, now)) out.emplace(link, one.present.digest);
   }
   return out;
 }

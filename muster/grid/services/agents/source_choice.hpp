@@ -23,9 +23,8 @@ class source_choice {
   /// Treats the agent's own replica as partitioned until another machine connects to it, or until `end`. A replica that
   /// has just started cannot detect a partition itself.
   void doubt_lone_replica(instant end) { lone_doubt_ends_at_ = end; }
-  /// Adds a replica whose session has opened. `can_testify` means that it is new enough (`version_with_confirmers`) to
-  /// answer queries about single machines.
-  void handle_opened(link_id link, const std::string& replica_name, bool can_testify, instant now);
+  /// Adds a replica whose session has opened.
+  void handle_opened(link_id link, const std::string& replica_name, instant now);
   // The agent's node decides which replicas are silent or stale, and reports that through the next three functions.
   void handle_silent(link_id link, instant now);
   void handle_responsive(link_id link, instant now);
@@ -44,8 +43,7 @@ class source_choice {
   /// Whether the replica is connected and responding, and the agent can decode its messages.
   [[nodiscard]] bool is_heard(link_id link) const;
   [[nodiscard]] std::vector<link_id> links() const;
-  [[nodiscard]] bool can_testify(link_id link) const { return replicas_.at(link).can_testify; }
-  /// Returns the *confirmers*: the replicas that are fit to read from, and new enough to answer queries about single
+  /// Returns the *confirmers*: the replicas that are fit to read from, and so to answer queries about single
   /// machines. Each value is the hash of that replica's list of live agents.
   [[nodiscard]] std::map<link_id, std::uint64_t> confirmers(instant now) const;
   /// Whether to wait for a second opinion about a missing machine from a replica that is starting or reconnecting.
@@ -82,7 +80,6 @@ class source_choice {
     std::string name{};
     bool is_own{false};
     std::uint64_t tie_breaker{0};
-    bool can_testify{false};
     bool is_silent{false};
     bool lacks_changes{false};  ///< the node has seen changes that this replica lacks
     staleness_notice told{};

@@ -8,7 +8,6 @@
 #include "muster/base/shell_word.hpp"
 #include "muster/grid/catalog/descriptor/plan.hpp"
 #include "muster/grid/catalog/descriptor/program_traits.hpp"
-#include "muster/grid/deployment/server_features.hpp"
 #include "muster/grid/node/protocol/peer_texts.hpp"
 #include "muster/grid/services/edits.hpp"
 #include "muster/grid/services/idle.hpp"
@@ -42,10 +41,6 @@ finding kept_finding(std::string_view node, const std::map<std::string, std::str
 std::optional<finding> find_lost_revocation(std::string_view node, const deployment::grid_state& grid) {
   const auto* stored = grid.stored_revocations.get(node);
   if (stored == nullptr) return std::nullopt;
-  if (!*stored) {
-    return finding{kind::revocation_missing,
-                   fmt::format("node '{}' is too old to refuse revoked certificates; upgrade it", node)};
-  }
   for (const auto& entry : **stored) {
     if (trust::includes(*grid.revoked, entry)) continue;
     return finding{
@@ -141,9 +136,6 @@ findings examine_replica(const replica_view& replica, own_address observer) {
                                          "network, or if it is retired, use `muster replicas forget {}`",
                                          hint, shell_word(replica.name)));
   }
-  if (replica.ignores_revocations) {
-    add(kind::revocation_missing, "is too old to refuse revoked certificates; upgrade it");
-  }
   if (replica.pauses_removal) {
     add(kind::removal_paused,
         "has paused the removal of critical instances, because most instances stopped responding at the same time; "
@@ -207,9 +199,9 @@ findings examine_node(std::string_view name, bool is_needed, bool is_lost, const
     out.push_back(kept_finding(name, (*missing)->kept_servers));
   }
   if (auto lost = find_lost_revocation(name, grid)) out.push_back(*std::move(lost));
-  if (const auto* node = grid.nodes.find(name); node != nullptr && node->condition) {
-    add_warnings(out, fmt::format("node '{}'", name), node->condition->daemon);
-    if (const auto& reason = node->condition->reload_refusal; !reason.empty()) {
+  if (const auto* node = grid.nodes.find(name); node != nullptr) {
+    add_warnings(out, fmt::format("node '{}'", name), node->condition.daemon);
+    if (const auto& reason = node->condition.reload_refusal; !reason.empty()) {
       out.push_back(
           {kind::reload_refused, fmt::format("node '{}' still runs with its previous binary and configuration, because "
                                              "it has{} {}; fix that, and reload it again",
@@ -232,22 +224,6 @@ std::optional<finding> examine_address(const catalog::host& host) {
     return finding{kind::address_lost, fmt::format("the machine of agent '{}' no longer has the address {}; restore "
                                                    "that address, or restart the agent with another --bind",
                                                    host.name, host.address)};
-  }
-  return std::nullopt;
-}
-
-std::optional<finding> examine_node_version(std::string_view name, const catalog::state& stored,
-                                            const deployment::grid_state& grid) {
-  const auto* node = grid.nodes.find(name);
-  if (node == nullptr || node->protocol_version >= deployment::server_features.back().protocol_version) {
-    return std::nullopt;
-  }
-  for (const auto& server : stored.servers()) {
-    if (server.entry.node != name) continue;
-    const auto* missing = deployment::missing_feature(server.entry, node->protocol_version);
-    if (missing == nullptr) continue;
-    return finding{kind::installation_failed, fmt::format("node '{}' is too old for the {} of server '{}'; upgrade it",
-                                                          name, missing->name, server.entry.id)};
   }
   return std::nullopt;
 }

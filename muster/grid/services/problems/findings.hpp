@@ -28,7 +28,6 @@ struct replica_view {
   std::string trouble{};
   std::string refusal{};               ///< why the master refuses a replica of this name
   std::string conflict{};              ///< describes a conflict with this replica's data or role, if any
-  bool ignores_revocations{false};     ///< certificates have been revoked, but this replica is too old to reject them
   std::string undecided_tail{};        ///< a file of diverged changes that an operator has yet to apply or discard
   std::string last_master{};           ///< the last known master, used if `lacks_master`; may be empty
   bool may_ignore_copy{false};         ///< the master runs on a copied database, and no slave follows it
@@ -63,9 +62,5 @@ enum class own_address : std::uint8_t { present, lost };
 /// demand.
 [[nodiscard]] std::string_view obstacle_of(const descriptor::adapter_entry& adapter, const catalog::state& stored,
                                            const deployment::grid_state& grid);
-
-/// Reports a server that cannot be installed, because it needs a feature for which its node is too old.
-[[nodiscard]] std::optional<finding> examine_node_version(std::string_view name, const catalog::state& stored,
-                                                          const deployment::grid_state& grid);
 
 }  // namespace muster::problems

@@ -90,7 +90,6 @@ findings problem_tracker::examine_node_here(const std::string& name) const {
   const bool is_lost = state_.lost_agents.get(name) != nullptr;
   auto found = examine_node(name, groups_of_node_.contains(name) && !is_unmoved(name), is_lost, state_.grid,
                             own_address_in(state_));
-  if (auto old = examine_node_version(name, state_.stored, state_.grid)) found.push_back(*std::move(old));
   const auto* host = state_.services.find_host(name);
   if (auto lost = host != nullptr ? examine_address(*host) : std::nullopt) found.push_back(*std::move(lost));
   return found;
