@@ -33,6 +33,11 @@ std::size_t utf8_prefix_length(std::string_view text) noexcept {
   return valid_bytes;
 }
 
+std::string_view without_byte_order_mark(std::string_view text) noexcept {
+  constexpr std::string_view mark = "\xEF\xBB\xBF";
+  return text.starts_with(mark) ? text.substr(mark.size()) : text;
+}
+
 std::string escape_invalid_utf8(std::string_view text) {
   std::string out;
   while (true) {

@@ -13,6 +13,9 @@ namespace muster {
 /// The length in bytes of the longest prefix that is valid UTF-8.
 [[nodiscard]] std::size_t utf8_prefix_length(std::string_view text) noexcept;
 
+/// Returns `text` without the UTF-8 byte order mark that some editors put at the start of a file.
+[[nodiscard]] std::string_view without_byte_order_mark(std::string_view text) noexcept;
+
 /// Writes each byte that is not valid UTF-8 as `\xNN`, so that names that differ only in such bytes stay distinct.
 [[nodiscard]] std::string escape_invalid_utf8(std::string_view text);
 

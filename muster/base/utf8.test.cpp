@@ -29,6 +29,12 @@ TEST(utf8, finds_the_longest_valid_prefix) {
   EXPECT_EQ(utf8_prefix_length(std::string_view{"a\0b", 3}), 3U);
 }
 
+TEST(utf8, drops_only_a_whole_byte_order_mark_at_the_start) {
+  EXPECT_EQ(without_byte_order_mark("\uFEFF\uFEFFx"), "\uFEFFx");
+  EXPECT_EQ(without_byte_order_mark("\uFEFF"), "");
+  for (const char* text : {"", "x\uFEFF", "\xEF\xBB"}) EXPECT_EQ(without_byte_order_mark(text), text);
+}
+
 TEST(utf8, escapes_each_invalid_byte_and_keeps_the_rest) {
   EXPECT_EQ(escape_invalid_utf8("na\xc3\xafve \\"), "na\xc3\xafve \\");
   EXPECT_EQ(escape_invalid_utf8("\xff-\xfe-\xe2\x82"), R"(\xff-\xfe-\xe2\x82)");

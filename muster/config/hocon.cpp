@@ -15,8 +15,6 @@
 namespace muster::config {
 namespace {
 
-constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
-
 bool is_letter_or_digit(char byte) noexcept {
   return (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z') || (byte >= '0' && byte <= '9');
 }
@@ -36,7 +34,6 @@ class hocon_reader {
   hocon_reader(std::string_view text, const hocon_bounds& bounds) : cursor_{text}, bounds_{bounds} {}
 
   bool read() {
-    if (cursor_.next_is(byte_order_mark)) cursor_.skip(byte_order_mark.size());
     skip_blank_lines();
     if (cursor_.peek() == '[') {
       return refuse(cursor_.position(), "the configuration is a list; it must be an object, with or without braces");
@@ -360,6 +357,7 @@ result<property_map> read_hocon(std::string_view text, std::string_view source, 
     return fail(errc::invalid_argument, "{} has {} bytes; a configuration may have at most {}", source, text.size(),
                 bounds.text_bytes_max);
   }
+  text = without_byte_order_mark(text);
   std::string with_line_feeds;
   if (!trim_back(text, "\r\n").contains('\n')) {  // without LFs, treat each CR as a line break
     std::ranges::replace_copy(text, std::back_inserter(with_line_feeds), '\r', '\n');

@@ -75,6 +75,7 @@ cluster {
 TEST(hocon, skips_comments_blank_lines_and_a_byte_order_mark) {
   EXPECT_THAT(read(""), IsEmpty());
   EXPECT_THAT(read("\xef\xbb\xbf \t\r\n # one\n // two\n"), IsEmpty());
+  EXPECT_THAT(read("\uFEFFa = 1\r\nb = 2\r\n"), ElementsAre(Pair("a", "1"), Pair("b", "2")));
   EXPECT_THAT(read("a = 1 # one\r\nb = 2// two\r\n"), ElementsAre(Pair("a", "1"), Pair("b", "2")));
 }
 

@@ -9,6 +9,7 @@
 #include <rapidcheck/gtest.h>
 
 #include "muster/grid/daemon/crypt_password_worker.hpp"
+#include "muster/grid/daemon/text_file.hpp"
 
 namespace muster::os {
 namespace {
@@ -69,6 +70,13 @@ TEST(crypt_password_file, names_the_invalid_line) {
   EXPECT_EQ(refusal("anna h\nbert\n"), "/etc/passwords line 2: expected one user and one hash, separated by a space");
   EXPECT_THAT(refusal("anna h more"), HasSubstr("line 1"));
   EXPECT_THAT(refusal("anna h\n\nanna h"), HasSubstr("line 3: user anna appears twice"));
+}
+
+TEST(crypt_password_file, may_have_a_byte_order_mark_and_crlf_lines) {
+  const auto file = file_in_memory("\uFEFFanna " + hash_of("secret", "$6$saltsalt$") + "\r\n");
+  const auto loaded = crypt_password_file::load(fmt::format("/proc/self/fd/{}", file.value().get()));
+  ASSERT_TRUE(loaded) << loaded.error().message;
+  EXPECT_TRUE(loaded->accepts("anna", "secret"));
 }
 
 TEST(crypt_password_file, that_is_missing_gives_an_error_with_its_path) {

@@ -5,13 +5,14 @@
 #include <cerrno>
 
 #include "muster/base/trim.hpp"
+#include "muster/base/utf8.hpp"
 
 namespace muster::os {
 
 result<std::string> read_text_file(const std::filesystem::path& file, std::size_t bytes_max, lone_cr line_ends) {
   const auto content = read_file(file, bytes_max);
   if (!content) return fail(content.error());
-  std::string text{content->begin(), content->end()};
+  const std::string text{content->begin(), content->end()};
   if (text.contains('\0')) {
     return fail(errc::invalid_argument, "'{}' contains NUL bytes, so it may be UTF-16: save it as UTF-8",
                 file.string());
@@ -20,9 +21,7 @@ result<std::string> read_text_file(const std::filesystem::path& file, std::size_
   if (line_ends == lone_cr::refused && !text.contains('\n') && text.find('\r') < trim_back(text, " \t\r").size()) {
     return fail(errc::invalid_argument, "the lines of '{}' end with CR alone: save it with LF or CR LF", file.string());
   }
-  constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
-  if (text.starts_with(byte_order_mark)) text.erase(0, byte_order_mark.size());
-  return text;
+  return std::string{without_byte_order_mark(text)};
 }
 
 result<file_descriptor> file_in_memory(std::string_view text) {

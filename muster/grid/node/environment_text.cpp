@@ -4,6 +4,7 @@
 
 #include "muster/base/format.hpp"
 #include "muster/base/trim.hpp"
+#include "muster/base/utf8.hpp"
 
 namespace muster::grid_node {
 namespace {
@@ -88,8 +89,7 @@ result<environment_text> parse_environment_text(std::string_view text) {
   if (text.contains('\0')) {
     return fail(errc::invalid_argument, "it contains NUL bytes, so it may be UTF-16: save it as UTF-8");
   }
-  constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
-  const auto whole = with_line_feeds(text.substr(text.starts_with(byte_order_mark) ? byte_order_mark.size() : 0));
+  const auto whole = with_line_feeds(without_byte_order_mark(text));
   constexpr std::size_t named_lines_max = 10;
   std::vector<std::string> out;
   std::vector<std::ptrdiff_t> commented_lines;

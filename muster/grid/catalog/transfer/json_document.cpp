@@ -7,6 +7,7 @@
 #include <boost/json/parser.hpp>
 
 #include "muster/base/json_output.hpp"
+#include "muster/base/utf8.hpp"
 
 namespace muster::transfer {
 namespace {
@@ -72,7 +73,7 @@ result<boost::json::value> parse_document(std::string_view text) {
   if (text.contains('\0')) {
     return fail(errc::invalid_argument, "the file is binary or in UTF-16; it must be JSON in UTF-8");
   }
-  if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
+  text = without_byte_order_mark(text);
   boost::json::parse_options options;
   options.allow_invalid_utf8 = true;
   boost::json::parser parser{{}, options};

@@ -5,6 +5,9 @@
 
 #include <boost/json/parse.hpp>
 
+#include "muster/base/trim.hpp"
+#include "muster/base/utf8.hpp"
+
 namespace muster::api {
 namespace {
 
@@ -52,16 +55,14 @@ bool read_body_member(std::string_view key, const json::value& value, carried_fi
 }
 
 result<carried_files> unpack_body(std::string_view body, xml::options& options) {
-  const auto start = body.find_first_not_of("\xef\xbb\xbf \t\r\n");
-  if (start == std::string_view::npos) {
-    return fail(errc::invalid_argument, "the request has no application in its body");
-  }
-  if (body[start] != '{') return carried_files{{{"body", std::string{body}}}, "body"};
+  const auto text = trim_front(without_byte_order_mark(body), " \t\r\n");
+  if (text.empty()) return fail(errc::invalid_argument, "the request has no application in its body");
+  if (!text.starts_with('{')) return carried_files{{{"body", std::string{body}}}, "body"};
 
   json::parse_options limits;
   limits.max_depth = 8;
   json::error_code damage;
-  const auto parsed = json::parse(body.substr(start), damage, {}, limits);
+  const auto parsed = json::parse(text, damage, {}, limits);
   if (damage) {
     return fail(errc::invalid_argument, "the body is not JSON, or is nested more than 8 levels deep: {}",
                 damage.message());

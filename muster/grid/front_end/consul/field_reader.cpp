@@ -4,6 +4,7 @@
 #include <boost/json/parse.hpp>
 #include "muster/base/ascii.hpp"
 #include "muster/base/duration_text.hpp"
+#include "muster/base/utf8.hpp"
 
 namespace muster::consul {
 
@@ -21,8 +22,7 @@ std::string field_key(std::string_view name) {
 }
 
 json::value parse_body(std::string_view body, result<void>& outcome) {
-  constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
-  if (body.starts_with(byte_order_mark)) body.remove_prefix(byte_order_mark.size());
+  body = without_byte_order_mark(body);
   json::error_code failure;
   auto parsed = json::parse(body.size() <= body_bytes_max ? body : "", failure);
   if (failure) {
