@@ -36,6 +36,19 @@ TEST(uuid, malformed_text_is_refused_and_quoted) {
   }
 }
 
+TEST(uuid, is_read_in_either_case_and_written_in_lower_case_with_its_octets_in_order) {
+  const uuid id{{0x01, 0x23, 0x45, 0x67, 0x89, 0xab, 0x4c, 0xde, 0x8f, 0x01, 0x23, 0x45, 0x67, 0x89, 0xab, 0xcd}};
+  EXPECT_EQ(id.str(), "01234567-89ab-4cde-8f01-23456789abcd");
+  EXPECT_EQ(uuid::parse("01234567-89AB-4CDE-8F01-23456789abcd").value(), id);
+}
+
+TEST(uuid, has_dashes_and_no_braces) {
+  for (const auto* text : {"0123456789ab4cde8f0123456789abcd", "{01234567-89ab-4cde-8f01-23456789abcd}",
+                           "{0123456789ab4cde8f0123456789abcd}  ", "0123456789ab4cde8f0123456789abcd0123"}) {
+    EXPECT_FALSE(uuid::parse(text).has_value()) << text;
+  }
+}
+
 TEST(uuid, a_default_constructed_one_is_all_zeros_and_counts_as_none) {
   EXPECT_TRUE(uuid{}.is_none());
   EXPECT_EQ(uuid{}.str(), "00000000-0000-0000-0000-000000000000");
