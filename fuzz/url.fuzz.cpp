@@ -6,6 +6,7 @@
 #include "fuzz/target.hpp"
 #include "muster/base/invariant.hpp"
 #include "muster/base/url.hpp"
+#include "muster/grid/daemon/http/redirect.hpp"
 
 namespace fuzz_url {
 namespace {
@@ -15,8 +16,8 @@ void run(const std::uint8_t* data, std::size_t size) {
   const std::string text{data, data + size};
   (void)decode_target(text);
   MUSTER_INVARIANT(percent_decode(percent_encode(text)) == text, "escapes lose no byte");
-  const auto next = resolve_location({false, "a", "/b", ""}, text);
-  MUSTER_INVARIANT(split_url(next).has_value() || next == text, "a redirect leads to a URL, or has another scheme");
+  const auto next = os::resolve_location("http://a/b", text);
+  MUSTER_INVARIANT(!next || (next->contains("://") && !next->contains('#')), "a redirect leads to an absolute URL");
 
   const auto url = split_url(text);
   if (!url) return;
@@ -26,8 +27,12 @@ void run(const std::uint8_t* data, std::size_t size) {
   if (authority.port) joined.append(":").append(*authority.port);
   joined.append(url->target).append(url->fragment);
   MUSTER_INVARIANT(joined == text, "the parts of a URL lose no byte");
-  const auto relative = resolve_location(*url, "x");
-  MUSTER_INVARIANT(split_url(relative).value_or(url_parts{}).authority == url->authority, "a path keeps the host");
+  const auto authority_at = [&](std::string_view location) {
+    const auto resolved = os::resolve_location(text, location).value_or("");
+    return std::string{split_url(resolved).value_or(url_parts{}).authority};
+  };
+  const auto relative = authority_at("x");
+  MUSTER_INVARIANT(relative.empty() || relative == authority_at(""), "a path keeps the host");
 }
 
 const fuzz::target registered{"url", run};

@@ -17,47 +17,6 @@ std::string_view take_until(std::string_view& text, char separator) {
   return head;
 }
 
-std::string escape_unprintable(std::string_view text) {
-  std::string out;
-  for (const char c : text) out += c > ' ' && c <= '~' ? std::string(1, c) : percent_encode({&c, 1});
-  return out;
-}
-
-/// Returns the URL's scheme. It is empty for a relative reference, whose first segment has no colon (RFC 3986, section
-/// 4.2).
-std::string_view scheme_of(std::string_view reference) {
-  const auto end = reference.find_first_of(":/?");
-  return end != std::string_view::npos && reference[end] == ':' ? reference.substr(0, end) : "";
-}
-
-/// Returns the part of `base` to put before a relative reference, to make it an absolute URL.
-std::string prefix_for(const url_parts& base, std::string_view reference) {
-  std::string out = base.has_tls ? "https:" : "http:";
-  if (reference.starts_with("//")) return out;
-  out.append("//").append(base.authority);
-  if (reference.starts_with('/')) return out;
-  if (reference.empty()) return out.append(base.target);
-  auto path = base.target.substr(0, base.target.find('?'));
-  if (!reference.starts_with('?')) path = path.substr(0, path.rfind('/') + 1);
-  return out.append(path.empty() ? "/" : path);
-}
-
-/// Resolves the `.` and `..` segments (RFC 3986, section 5.2.4). `path` must be empty or begin with a slash.
-std::string remove_dot_segments(std::string_view path) {
-  std::string out;
-  while (!path.empty()) {
-    const auto segment = path.substr(0, path.find('/', 1));  // includes the leading slash
-    path.remove_prefix(segment.size());
-    if (segment == "/.." && !out.empty()) out.erase(out.rfind('/'));
-    if (segment != "/." && segment != "/..") {
-      out += segment;
-    } else if (path.empty()) {
-      out += '/';
-    }
-  }
-  return out;
-}
-
 }  // namespace
 
 std::optional<url_parts> split_url(std::string_view text) noexcept {
@@ -79,20 +38,6 @@ authority_parts split_authority(std::string_view text) noexcept {
   out.has_brackets = text.starts_with('[') && text.ends_with(']');
   out.host = out.has_brackets ? text.substr(1, text.size() - 2) : text;
   return out;
-}
-
-std::string resolve_location(const url_parts& base, std::string_view location) {
-  auto reference = escape_unprintable(location.substr(0, location.find('#')));
-  if (const auto scheme = scheme_of(reference); !scheme.empty()) {
-    reference.replace(0, scheme.size(), in_lower_case(scheme));
-  } else {
-    reference.insert(0, prefix_for(base, reference));
-  }
-  const auto url = split_url(reference);
-  if (!url) return std::string{location};
-  const auto path = url->target.substr(0, url->target.find('?'));
-  return fmt::format("{}://{}{}{}", url->has_tls ? "https" : "http", url->authority, remove_dot_segments(path),
-                     url->target.substr(path.size()));
 }
 
 std::vector<std::string> parsed_target::values_of(std::string_view key) const {

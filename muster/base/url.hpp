@@ -34,10 +34,6 @@ struct authority_parts {
 /// of the host if a port follows, but `user:secret@host` gives the host `user` and the port `secret@host`.
 [[nodiscard]] authority_parts split_authority(std::string_view text) noexcept;
 
-/// Resolves a redirect's `location` against `base` (RFC 3986, section 5.2), and drops the fragment. Percent-encodes
-/// spaces and non-ASCII bytes, as browsers do. Returns the location unchanged if its scheme is not http or https.
-[[nodiscard]] std::string resolve_location(const url_parts& base, std::string_view location);
-
 struct parsed_target {
   std::vector<std::string> segments;
   std::multimap<std::string, std::string, std::less<>> parameters;

@@ -45,22 +45,6 @@ TEST(url, has_its_port_after_the_last_colon_outside_brackets) {
   EXPECT_EQ(parts_of_authority("[:80"), std::tuple("[", false, "80"));
 }
 
-TEST(url, resolves_each_form_of_a_redirect) {
-  const url_parts base{true, "a:1", "/b/c?d/e", ""};
-  EXPECT_EQ(resolve_location(base, "http://x/y"), "http://x/y");
-  EXPECT_EQ(resolve_location(base, "//x/y"), "https://x/y");
-  EXPECT_EQ(resolve_location(base, "/x"), "https://a:1/x");
-  EXPECT_EQ(resolve_location(base, "?x"), "https://a:1/b/c?x");
-  EXPECT_EQ(resolve_location(base, "../x"), "https://a:1/x");
-  EXPECT_EQ(resolve_location(base, "./x/.?../y"), "https://a:1/b/x/?../y");
-  EXPECT_EQ(resolve_location(base, "../../../x//..y/z/.."), "https://a:1/x//..y/");
-  EXPECT_EQ(resolve_location(base, "HTTP://x/y/../z#f"), "http://x/z");
-  EXPECT_EQ(resolve_location(base, "/my caf\xC3\xA9%21"), "https://a:1/my%20caf%C3%A9%21");
-  EXPECT_EQ(resolve_location(base, "ftp://x/y"), "ftp://x/y");
-  EXPECT_EQ(resolve_location({false, "a", "/b?c", ""}, "#f"), "http://a/b?c");
-  EXPECT_EQ(resolve_location({false, "a", "", ""}, "x"), "http://a/x");
-}
-
 TEST(url, splits_a_target_before_it_undoes_the_escapes) {
   const auto target = decode_target("/a%2Fb/c+d?e=f+g&e=%26&h").value_or(parsed_target{});
   EXPECT_EQ(target.segments, (std::vector<std::string>{"a/b", "c+d"}));

@@ -90,12 +90,24 @@ class HttpTest(ProtocolTest):
     def test_ordinary_redirects_do_not_fail_a_check(self):
         good = {"/a/up": "../ok", "/dot": "./ok#top", "/space": "/my page", "/accent": "/café", "/query": "?{x}"}
         site = self.check_pages({**{target: redirect(to) for target, to in good.items()}, "/other": redirect("tcp:1"),
-                                 **dict.fromkeys(("/ok", "/my%20page", "/caf%C3%A9", "/query?{x}"), OK)})
+                                 **dict.fromkeys(("/ok", "/my%20page", "/caf%C3%A9", "/caf%c3%a9", "/query?{x}"), OK)})
         for target in good:
             self.expect(target, "passing")
         self.expect("/other", "critical", "302")
         self.check("stays", HTTP=site.url + "/dot", DisableRedirects=True, Status="passing")
         self.expect("stays", "critical", "302")
+
+    def test_only_a_redirect_to_the_same_host_carries_the_headers_of_the_check(self):
+        self.start_replicas()
+        site = self.enterContext(Site(dict.fromkeys(("/same", "/short", "/other"), OK)))
+        site.pages.update({"/to-same": redirect(site.url + "/same"), "/to-short": redirect("short"),
+                           "/to-other": redirect(f"http://localhost:{site.port}/other")})
+        for name, host in (("same", "127.0.0.1"), ("short", "127.1"), ("other", "127.0.0.1")):
+            self.check(name, HTTP=f"http://u:secret@{host}:{site.port}/to-{name}", Header={"X-Key": ["k"]})
+            self.expect(name, "passing")
+        secrets = {"Authorization", "X-Key"}
+        self.assertEqual([secrets & site.requests[target][1].keys() for target in ("/same", "/short", "/other")],
+                         [secrets, secrets, set()])
 
     def test_only_307_and_308_repeat_the_method_and_the_body(self):
         self.start_replicas()

@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <string>
 #include <system_error>
 #include <utility>
 #include "muster/base/url.hpp"
 #include "muster/grid/catalog/registration_rules.hpp"
 #include "muster/grid/daemon/http/grpc_health.hpp"
+#include "muster/grid/daemon/http/redirect.hpp"
 #include "muster/os/clock.hpp"
 
 namespace muster::probes {
@@ -85,13 +87,14 @@ struct probe_run {
   bool follow_redirect(const os::port_answer& answer, duration elapsed) {
     if (answer.status / 100 != 3 || answer.location.empty()) return false;
     if (!wanted.check.follows_redirects || redirects_left-- == 0) return false;
-    auto location = resolve_location({request.has_tls, authority(), request.path, ""}, answer.location);
     std::vector<std::string> login;
-    descriptor::move_login_to_header(location, login);
-    // Require a URL, because `parse_check_target` alone would also accept a location such as `tcp:80`.
-    const auto target = split_url(location) ? descriptor::parse_check_target(location) : std::nullopt;
-    if (!target) return false;
-    if (target->host != request.host) {
+    const auto current = target_at("", login);
+    auto target = target_at(answer.location, login);
+    if (!current || !target) return false;
+    // Compare two hosts that libcurl has normalized, and keep the check's own spelling for the same host.
+    if (target->host == current->host) {
+      target->host = request.host;
+    } else {
       request.headers = std::move(login);  // do not send the check's headers to another host: they may hold secrets
       request.tls_server_name.clear();
     }
@@ -101,13 +104,21 @@ struct probe_run {
     return true;
   }
 
+  /// Returns where `location` leads from the current request. A login in it becomes a header in `login`.
+  [[nodiscard]] std::optional<descriptor::health_check> target_at(std::string_view location,
+                                                                  std::vector<std::string>& login) const {
+    auto resolved = os::resolve_location(origin() + request.path, location).value_or("");
+    descriptor::move_login_to_header(resolved, login);
+    // Require an HTTP URL, because `parse_check_target` alone would also accept other protocols.
+    return split_url(resolved) ? descriptor::parse_check_target(resolved) : std::nullopt;
+  }
+
   [[nodiscard]] std::string authority() const { return catalog::authority_of(request.host, request.port); }
 
+  [[nodiscard]] std::string origin() const { return (request.has_tls ? "https://" : "http://") + authority(); }
+
   /// Returns the request's URL without the query string, which may hold a secret.
-  [[nodiscard]] std::string url() const {
-    return fmt::format("{}://{}{}", request.has_tls ? "https" : "http", authority(),
-                       request.path.substr(0, request.path.find('?')));
-  }
+  [[nodiscard]] std::string url() const { return origin() + request.path.substr(0, request.path.find('?')); }
 };
 
 }  // namespace
