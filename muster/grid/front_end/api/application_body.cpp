@@ -17,6 +17,7 @@ namespace xml = descriptor::xml;
 struct carried_files {
   std::map<std::string, std::string> texts;
   std::string main;
+  xml::content_form form{xml::content_form::decoded_text};
 };
 
 /// Resolves `.` and `..` lexically, without using the file system.
@@ -57,7 +58,7 @@ bool read_body_member(std::string_view key, const json::value& value, carried_fi
 result<carried_files> unpack_body(std::string_view body, xml::options& options) {
   const auto text = trim_front(without_byte_order_mark(body), " \t\r\n");
   if (text.empty()) return fail(errc::invalid_argument, "the request has no application in its body");
-  if (!text.starts_with('{')) return carried_files{{{"body", std::string{body}}}, "body"};
+  if (!text.starts_with('{')) return carried_files{{{"body", std::string{body}}}, "body", xml::content_form::bytes};
 
   json::parse_options limits;
   limits.max_depth = 8;
@@ -93,7 +94,7 @@ result<xml::loaded_application> read_application_body(std::string_view body, xml
       return fail(errc::invalid_argument, "the application's files are too large: '{}' exceeds their total size limit",
                   path);
     }
-    return xml::source_file{found->first, found->second};
+    return xml::source_file{found->first, found->second, files->form};
   };
   return xml::read_application(files->main, find_file, options);
 }

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "muster/base/result.hpp"
+#include "muster/grid/catalog/descriptor/xml/content_form.hpp"
 #include "muster/grid/catalog/descriptor/xml/position.hpp"
 
 namespace muster::descriptor::xml {
@@ -23,11 +24,13 @@ struct element {
 struct document {
   element root;
   std::size_t tree_bytes{};  ///< roughly the memory that `root` takes
+  std::string warning{};     ///< empty unless the declared encoding is probably wrong
 };
 
-/// Parses UTF-8 text. The text must not contain an XML declaration (`<?xml ...?>`); `decode_text` blanks it out.
-/// Replaces internal entities, but never reads external entities or external DTDs. Fails with `invalid_argument` if the
-/// text is not well formed or exceeds a limit in bounds.hpp. The error's message begins with `file:line:column`.
-[[nodiscard]] result<document> parse_document(std::string_view file, std::string_view text);
+/// Parses an XML file; all strings in the result are UTF-8. Replaces internal entities, but never reads external
+/// entities or external DTDs. Fails with `invalid_argument` if the file is not well formed, does not match its declared
+/// encoding, or exceeds a limit in bounds.hpp. The error's message begins with `file:line:column`.
+[[nodiscard]] result<document> parse_document(std::string_view file, std::string_view content,
+                                              content_form form = content_form::bytes);
 
 }  // namespace muster::descriptor::xml

@@ -44,6 +44,30 @@ TEST(xml_document, never_silently_drops_an_external_entity) {
   EXPECT_EQ(syntax_error_of("<!DOCTYPE a SYSTEM 'a.dtd'><a/>"), "not refused");
 }
 
+TEST(xml_document, refuses_an_undefined_entity_although_an_external_dtd_could_define_it) {
+  const std::string doctype = "<!DOCTYPE a SYSTEM 'a.dtd' [<!ENTITY e '&u;'><!ENTITY t '<b c=\"&u;\"/>'>]>\n";
+  for (const char* root : {"<a>&u;</a>", "<a>&e;</a>", "<a>&t;</a>", "<a b='&lt;&e;'/>"}) {
+    EXPECT_THAT(syntax_error_of(doctype + root), testing::ContainsRegex("^f:2:[14]: an entity is not defined")) << root;
+  }
+  EXPECT_THAT(syntax_error_of("<!DOCTYPE a [<!ENTITY % u 'x'>%u;]><a b='&u;'/>"), HasSubstr("is not defined"));
+  EXPECT_THAT(syntax_error_of("<!DOCTYPE a SYSTEM 'a.dtd' [\n<!ATTLIST a b CDATA '&u;'>]><a/>"),
+              StartsWith("f:2:1: <!ATTLIST> after an external DTD"));
+  // Expat converts other encodings than UTF-8 in pieces, which can split a reference.
+  for (std::size_t padding = 1000; padding < 1030; ++padding) {
+    const auto start = "<?xml version='1.0' encoding='ISO-8859-1'?>" + doctype + "<a b='" + std::string(padding, 'x');
+    EXPECT_EQ(syntax_error_of(start + "&quot;'/>"), "not refused");
+    EXPECT_THAT(syntax_error_of(start + "&quo;'/>"), StartsWith("f:2:1: an entity is not defined"));
+  }
+}
+
+TEST(xml_document, replaces_defined_entities_in_a_file_with_an_external_dtd) {
+  const auto parsed = parse_document("f",
+                                     "<!DOCTYPE a SYSTEM 'a.dtd' [<!ENTITY e '&f;'><!ENTITY f 'x'>]>"
+                                     "<!-- &u; --><a b='&e;&amp;u;&#233;'>&e;<![CDATA[&u;]]></a>");
+  EXPECT_EQ(parsed.value().root.attributes.at(0).second, "x&u;é");
+  EXPECT_EQ(parsed.value().root.children.at(0).text, "x&u;");
+}
+
 /// Each entity consists of `copies` references to the previous entity.
 std::string nested_entities(int depth, std::size_t copies) {
   std::string text = "<!DOCTYPE a [<!ENTITY e0 'laughter'>";

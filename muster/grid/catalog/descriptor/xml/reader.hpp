@@ -10,6 +10,7 @@
 #include <IceGrid/Descriptor.h>
 
 #include "muster/base/result.hpp"
+#include "muster/grid/catalog/descriptor/xml/content_form.hpp"
 #include "muster/grid/catalog/descriptor/xml/source_map.hpp"
 
 namespace muster::descriptor::xml {
@@ -17,6 +18,7 @@ namespace muster::descriptor::xml {
 struct source_file {
   std::string identity;  ///< the same for all paths to one file; used to detect a cycle of includes
   std::string content;
+  content_form form{content_form::bytes};
 };
 
 /// Reads a file, which must not be larger than `bytes_max`. An error's message must name the path.

@@ -5,7 +5,6 @@
 
 #include "muster/grid/catalog/descriptor/xml/bounds.hpp"
 #include "muster/grid/catalog/descriptor/xml/element_reader.hpp"
-#include "muster/grid/catalog/descriptor/xml/encoding.hpp"
 #include "muster/grid/catalog/descriptor/xml/grammar.hpp"
 
 namespace muster::descriptor::xml {
@@ -39,7 +38,7 @@ result<loaded_application> traversal::read(const std::string& path) {
   const auto file = read_file_(path, file_bytes_max);
   if (!file) return fail(file.error());
   file_bytes_ = file->content.size();
-  visit_file({path, file->identity, {read_options_.targets.begin(), read_options_.targets.end()}}, file->content,
+  visit_file({path, file->identity, {read_options_.targets.begin(), read_options_.targets.end()}}, *file,
              {.parent = "icegrid"});
   if (error_) return fail(*error_);
   if (!application_) {
@@ -88,12 +87,12 @@ void traversal::record_error(std::string message) {
   error_ = error{errc::invalid_argument, std::move(message)};
 }
 
-void traversal::visit_file(open_file file, std::string_view content, const scope& context) {
+void traversal::visit_file(open_file file, const source_file& source, const scope& context) {
   const open_file& current_file = open_files_.emplace_back(std::move(file));
   if (!documents_.contains(current_file.identity)) {
-    const auto text = decode_text(current_file.path, content, warnings_);
-    auto parsed = text ? parse_document(current_file.path, *text) : fail(text.error());
+    auto parsed = parse_document(current_file.path, source.content, source.form);
     if (parsed) {
+      if (!parsed->warning.empty()) warnings_.push_back(parsed->warning);
       documents_.emplace(current_file.identity, *std::move(parsed));
     } else {
       record_error(parsed.error().message);
@@ -204,8 +203,7 @@ void traversal::visit_include(element_reader& reader, const scope& context) {
 
   std::istringstream words{target_list};
   std::set<std::string> targets(std::istream_iterator<std::string>{words}, std::istream_iterator<std::string>{});
-  visit_file({std::move(path), file->identity, std::move(targets), reader.start(), target_bytes}, file->content,
-             context);
+  visit_file({std::move(path), file->identity, std::move(targets), reader.start(), target_bytes}, *file, context);
 }
 
 }  // namespace muster::descriptor::xml

@@ -48,7 +48,7 @@ class traversal {
     std::size_t target_bytes{};     ///< total size of the `targets` attributes of all enclosing includes
   };
 
-  void visit_file(open_file file, std::string_view content, const scope& context);
+  void visit_file(open_file file, const source_file& source, const scope& context);
   void visit_document(const document& parsed, const scope& context);
   void visit_element(const element& child, const scope& context);
   void visit_text(const element& text, const scope& context);

@@ -1,0 +1,35 @@
+#include "muster/grid/front_end/api/application_body.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace muster::api {
+namespace {
+
+std::string name_in_body(std::string_view body) {
+  const auto loaded = read_application_body(body);
+  if (!loaded) return loaded.error().message;
+  return loaded->warnings.empty() ? loaded->descriptor.name : loaded->warnings.front();
+}
+
+std::string declared_file(std::string_view encoding, std::string_view name) {
+  return fmt::format("<?xml version='1.0' encoding='{}'?><icegrid><application name='{}'/></icegrid>", encoding, name);
+}
+
+TEST(application_body, that_is_xml_is_read_in_its_declared_encoding) {
+  EXPECT_EQ(name_in_body(declared_file("windows-1252", "caf\xE9")), "café");
+  EXPECT_EQ(name_in_body("\uFEFF" + declared_file("UTF-8", "café")), "café");
+  EXPECT_THAT(name_in_body("\uFEFF" + declared_file("ISO-8859-1", "café")),
+              testing::StartsWith("body:1:1: the file declares the encoding ISO-8859-1"));
+}
+
+TEST(application_body, that_is_json_does_not_have_its_files_decoded_twice) {
+  for (const char* encoding : {"UTF-8", "ISO-8859-1", "windows-1252", "UTF-16"}) {
+    const auto files = fmt::format(R"("a": "<icegrid><include file='b'/></icegrid>", "b": "\ufeff{}")",
+                                   declared_file(encoding, "café"));
+    EXPECT_EQ(name_in_body("\uFEFF\r\n{\"main\": \"a\",\r\n\"files\": {" + files + "}}\r\n"), "café") << encoding;
+  }
+}
+
+}  // namespace
+}  // namespace muster::api
