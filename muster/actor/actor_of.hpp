@@ -1,6 +1,6 @@
 #pragma once
 
-// Defines the actors that have one handler for each message type. Include actor.hpp instead of this file.
+// Defines the actors that have one handler for each message type. actor.hpp includes this file.
 
 #include <concepts>
 #include <memory>

@@ -16,12 +16,19 @@
 #include "muster/actor/conflated_ref.hpp"
 #include "muster/actor/kernel/ask.hpp"
 #include "muster/actor/kernel/cell.hpp"
+#include "muster/actor/kernel/handler.hpp"
 #include "muster/actor/spawning.hpp"
 
 namespace muster::actor_kernel {
 
 template <typename M>
 class typed_cell;
+
+// actor_of.hpp defines these. If a program includes that header first, this file comes before its definitions.
+template <typename M, typename Handler>
+class handler_actor;
+template <actor_class A, typename... Args>
+[[nodiscard]] std::unique_ptr<actor<typename A::message_type>> make_actor(Args&&... args);
 
 /// An `envelope` is an entry in a mailbox. This one delivers its message once, by moving it.
 template <typename M>
