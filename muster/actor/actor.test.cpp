@@ -376,10 +376,10 @@ TEST(mailbox_bound, drops_excess_messages_and_fails_try_tell) {
   EXPECT_EQ(receiver.take().back(), 5) << "there is room again";
 }
 
-TEST(mailbox_bound, with_the_refuse_policy_fails_try_tell_and_still_accepts_a_stop) {
+TEST(mailbox_bound, when_reached_fails_try_tell_and_still_accepts_a_stop) {
   test_system env;
   probe<int> receiver{env.system,
-                      {.name = "small", .mailbox = {.capacity = 1, .when_full = mailbox_options::overflow::refuse}}};
+                      {.name = "small", .mailbox = {.capacity = 1}}};
   ASSERT_TRUE(receiver.ref().try_tell(1));
   const auto outcome = receiver.ref().try_tell(2);
   ASSERT_FALSE(outcome);

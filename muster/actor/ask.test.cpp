@@ -90,7 +90,7 @@ TEST_F(ask, fails_immediately_for_a_null_ref_or_a_full_mailbox) {
   EXPECT_EQ(null_outcome->error().code, errc::invalid_argument);
 
   probe<question> small{env_.system,
-                        {.name = "small", .mailbox = {.capacity = 1, .when_full = mailbox_options::overflow::refuse}}};
+                        {.name = "small", .mailbox = {.capacity = 1}}};
   auto first = env_.system.ask<int>(small.ref(), make_question(1), 1h);
   auto second = env_.system.ask<int>(small.ref(), make_question(2), 1h);
   EXPECT_FALSE(result_if_ready(first));

@@ -13,11 +13,7 @@ namespace muster {
 /// turns the message into a dead letter. Stop requests, `terminated` notices, timer messages and replies to the actor's
 /// `ask` calls do not count towards the limit and are never refused.
 struct mailbox_options {
-  /// Has no effect: a full mailbox always rejects the new message. The enum remains only so that old code compiles.
-  enum class overflow : std::uint8_t { drop_newest, refuse };
-
   std::size_t capacity{0};  ///< 0: no bound
-  overflow when_full{overflow::drop_newest};
 };
 
 /// The threads that run an actor.

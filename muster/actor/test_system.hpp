@@ -107,8 +107,6 @@ class recording_log final : public event_log {
   std::vector<event> events;
 };
 
-using kept_log = recording_log;  ///< remains only so that old code compiles
-
 /// A single-threaded actor system in virtual time. `tell` only queues a message; the actors run when the test calls
 /// `run`, `advance` or `run_until`.
 ///

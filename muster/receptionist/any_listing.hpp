@@ -58,7 +58,4 @@ class any_listing {
   bool is_complete_{false};
 };
 
-namespace receptionist {
-using muster::any_listing;
-}
 }  // namespace muster

@@ -104,11 +104,4 @@ struct listing {
   [[nodiscard]] bool is_complete() const noexcept { return refs.is_complete_; }
 };
 
-namespace receptionist {
-
-using muster::listing;
-using muster::ref_list;
-using muster::service_key;
-
-}  // namespace receptionist
 }  // namespace muster

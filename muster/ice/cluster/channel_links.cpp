@@ -6,7 +6,7 @@ namespace muster::ice {
 
 using cluster::send_outcome;
 
-channel_links::channel_links(std::shared_ptr<link_context> context, Ice::CommunicatorPtr communicator,
+channel_links::channel_links(std::shared_ptr<net::link_context> context, Ice::CommunicatorPtr communicator,
                              std::size_t in_flight_bytes_max)
     : context_{std::move(context)}, communicator_{std::move(communicator)}, in_flight_bytes_max_{in_flight_bytes_max} {}
 

@@ -11,7 +11,7 @@
 
 #include "muster/cluster/transport.hpp"
 #include "muster/ice/cluster/cluster_link.hpp"
-#include "muster/ice/cluster/link_context.hpp"
+#include "muster/net/link_context.hpp"
 
 namespace muster::ice {
 
@@ -19,7 +19,7 @@ namespace muster::ice {
 /// address. The links share a communicator that no other channel uses. Thread-safe. Internal to this directory.
 class channel_links final : public std::enable_shared_from_this<channel_links> {
  public:
-  channel_links(std::shared_ptr<link_context> context, Ice::CommunicatorPtr communicator,
+  channel_links(std::shared_ptr<net::link_context> context, Ice::CommunicatorPtr communicator,
                 std::size_t in_flight_bytes_max);
 
   [[nodiscard]] cluster::send_outcome send(const std::string& address, const cluster::shared_frame& frame);
@@ -44,7 +44,7 @@ class channel_links final : public std::enable_shared_from_this<channel_links> {
   [[nodiscard]] std::vector<std::shared_ptr<cluster_link>> all_links() const;
   void handle_idle(const std::shared_ptr<cluster_link>& link);
 
-  const std::shared_ptr<link_context> context_;
+  const std::shared_ptr<net::link_context> context_;
   const Ice::CommunicatorPtr communicator_;
   const std::size_t in_flight_bytes_max_;
   mutable std::mutex mutex_;  // taken before a link's mutex

@@ -72,7 +72,7 @@ void close_connection(const Ice::ConnectionPtr& connection, Ice::ConnectionClose
 
 }  // namespace
 
-cluster_link::cluster_link(std::shared_ptr<link_context> context, Ice::CommunicatorPtr communicator,
+cluster_link::cluster_link(std::shared_ptr<net::link_context> context, Ice::CommunicatorPtr communicator,
                            std::string address, std::string_view endpoints, std::size_t in_flight_bytes_max,
                            std::function<void(const std::shared_ptr<cluster_link>&)> on_idle)
     : context_{std::move(context)},

@@ -16,7 +16,7 @@
 #include <Muster/Cluster.h>
 
 #include "muster/cluster/transport.hpp"
-#include "muster/ice/cluster/link_context.hpp"
+#include "muster/net/link_context.hpp"
 
 namespace muster::ice {
 
@@ -31,7 +31,7 @@ inline constexpr std::size_t flight_overhead_bytes = cluster::transport_overhead
 class cluster_link final : public std::enable_shared_from_this<cluster_link> {
  public:
   /// `endpoints` is `address` in canonical form. `on_idle` is called when a connection ends with no frames queued.
-  cluster_link(std::shared_ptr<link_context> context, Ice::CommunicatorPtr communicator, std::string address,
+  cluster_link(std::shared_ptr<net::link_context> context, Ice::CommunicatorPtr communicator, std::string address,
                std::string_view endpoints, std::size_t in_flight_bytes_max,
                std::function<void(const std::shared_ptr<cluster_link>&)> on_idle);
 
@@ -97,7 +97,7 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
   void handle_connection_ended(bool is_closing);
   [[nodiscard]] bool is_heartbeat_overdue() const;
 
-  const std::shared_ptr<link_context> context_;
+  const std::shared_ptr<net::link_context> context_;
   const Ice::CommunicatorPtr communicator_;
   const std::string address_;
   const std::vector<config::endpoint_text> endpoints_;

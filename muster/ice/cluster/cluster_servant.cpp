@@ -29,7 +29,7 @@ std::shared_ptr<const std::string> peer_names::name_of(const Ice::ConnectionPtr&
   return name;
 }
 
-cluster_servant::cluster_servant(std::shared_ptr<link_context> context)
+cluster_servant::cluster_servant(std::shared_ptr<net::link_context> context)
     : context_{std::move(context)}, names_{std::make_shared<peer_names>()} {}
 
 void cluster_servant::deliver(std::pair<const Ice::Byte*, const Ice::Byte*> frame, const Ice::Current& current) {

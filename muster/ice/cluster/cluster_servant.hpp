@@ -9,7 +9,7 @@
 #include <Ice/Ice.h>
 #include <Muster/Cluster.h>
 
-#include "muster/ice/cluster/link_context.hpp"
+#include "muster/net/link_context.hpp"
 
 namespace muster::ice {
 
@@ -28,12 +28,12 @@ class peer_names : public std::enable_shared_from_this<peer_names> {
 /// directory.
 class cluster_servant final : public Muster::ClusterNode {
  public:
-  explicit cluster_servant(std::shared_ptr<link_context> context);
+  explicit cluster_servant(std::shared_ptr<net::link_context> context);
 
   void deliver(std::pair<const Ice::Byte*, const Ice::Byte*> frame, const Ice::Current& current) override;
 
  private:
-  const std::shared_ptr<link_context> context_;
+  const std::shared_ptr<net::link_context> context_;
   const std::shared_ptr<peer_names> names_;
 };
 

@@ -14,7 +14,7 @@
 #include "muster/ice/cluster/channel_links.hpp"
 #include "muster/ice/cluster/cluster_properties.hpp"
 #include "muster/ice/cluster/cluster_servant.hpp"
-#include "muster/ice/cluster/link_context.hpp"
+#include "muster/net/link_context.hpp"
 #include "muster/net/tls_context.hpp"
 #include "muster/net/tls_dial.hpp"
 #include "muster/os/strand.hpp"
@@ -38,12 +38,13 @@ result<Ice::CommunicatorPtr> make_communicator(const config::property_map& prope
   }
 }
 
-/// Aborts an incoming TLS handshake while this node must hide from its peers (`link_context::must_appear_absent`). Ice
-/// accepts connections itself, so the ClientHello is the earliest point to do this. The node's certificate has not been
-/// sent yet.
+/// Aborts an incoming TLS handshake while this node must hide from its peers (`net::link_context::must_appear_absent`).
+/// Ice accepts connections itself, so the ClientHello is the earliest point to do this. The node's certificate has not
+/// been sent yet.
 int answer_client_hello(SSL* /*connection*/, int* alert, void* context) {
   *alert = SSL_AD_INTERNAL_ERROR;
-  return static_cast<link_context*>(context)->must_appear_absent() ? SSL_CLIENT_HELLO_ERROR : SSL_CLIENT_HELLO_SUCCESS;
+  return static_cast<net::link_context*>(context)->must_appear_absent() ? SSL_CLIENT_HELLO_ERROR
+                                                                        : SSL_CLIENT_HELLO_SUCCESS;
 }
 
 /// The endpoints to publish. Ice expands a wildcard to one endpoint per interface.
@@ -63,7 +64,7 @@ std::string publishable_endpoints(const Ice::ObjectAdapterPtr& adapter) {
 class cluster_transport::parts {
  public:
   parts(cluster_transport_options options, event_log& log)
-      : options_{std::move(options)}, context_{std::make_shared<link_context>(log, options_.now)} {}
+      : options_{std::move(options)}, context_{std::make_shared<net::link_context>(log, options_.now)} {}
   parts(const parts&) = delete;
   parts& operator=(const parts&) = delete;
   ~parts() {
@@ -150,7 +151,7 @@ class cluster_transport::parts {
   [[nodiscard]] channel_links& links_of(cluster::channel channel) const {
     return *links_.at(static_cast<std::size_t>(channel));
   }
-  [[nodiscard]] link_context& context() const noexcept { return *context_; }
+  [[nodiscard]] net::link_context& context() const noexcept { return *context_; }
 
  private:
   result<void> watch_certificate() {
@@ -199,7 +200,7 @@ class cluster_transport::parts {
   }
 
   const cluster_transport_options options_;
-  const std::shared_ptr<link_context> context_;
+  const std::shared_ptr<net::link_context> context_;
   std::array<std::shared_ptr<channel_links>, channel_count> links_;
   Ice::ObjectAdapterPtr adapter_;
   std::string address_;
