@@ -2,8 +2,7 @@
 # cmake/longest_first declares muster_apps and muster_command_lines.
 file(GLOB_RECURSE tests CONFIGURE_DEPENDS *.test.cpp)
 
-# The parsers of command lines are compiled together, because they alone include CLI11. Releases have installed them
-# as a part of muster::config_programs; see cmake/released_names.cmake.
+# The parsers of command lines are compiled together, because they alone include CLI11.
 set(parts *_command_line daemon_parser program_arguments property_argument show_text completion_script tree/*)
 list(TRANSFORM parts APPEND .[ch]pp)
 file(GLOB_RECURSE command_lines CONFIGURE_DEPENDS ${parts})
@@ -11,11 +10,6 @@ list(REMOVE_ITEM command_lines ${tests})
 target_sources(muster_command_lines PRIVATE ${command_lines})
 target_link_libraries(muster_command_lines PUBLIC muster_daemon PRIVATE $<BUILD_INTERFACE:muster_warnings>)
 target_include_directories(muster_command_lines SYSTEM PUBLIC $<BUILD_INTERFACE:${CLI11_INCLUDE_DIR}>)
-set_target_properties(muster_command_lines PROPERTIES EXPORT_NAME command_lines)
-set_property(GLOBAL APPEND PROPERTY MUSTER_LIBRARIES muster_command_lines)
-set(headers ${command_lines})
-list(FILTER headers INCLUDE REGEX "\\.hpp$")
-set(MUSTER_COMMAND_LINE_HEADERS ${headers} PARENT_SCOPE)
 
 # The parser of console commands is a library of its own, because fuzz/ links it without Ice's run time.
 set(console_command ${CMAKE_CURRENT_SOURCE_DIR}/commands/receptionist/console_command.cpp)

@@ -41,7 +41,7 @@ if(micro)
   add_dependencies(benchmarks bench-micro)
   muster_compile_together(bench-micro)
   target_link_libraries(bench-micro PRIVATE
-      muster_warnings muster_bench muster::ice muster::os muster_registry benchmark::benchmark_main)
+      muster_warnings muster_bench muster_ice muster_ice_cluster muster_node muster_registry benchmark::benchmark_main)
 endif()
 add_subdirectory(instructions)
 add_dependencies(benchmarks bench-instructions muster_write_counter)

@@ -1,4 +1,4 @@
-# Installs the component "dev": the libraries that this build has, with their CMake package and pkg-config files.
+# Installs the component "dev": the libraries for programs with actors, with their CMake package and pkg-config files.
 
 include(CMakePackageConfigHelpers)
 
@@ -12,10 +12,6 @@ configure_file(packaging/copyright.in packaging/copyright @ONLY)
 install(FILES ${PROJECT_BINARY_DIR}/packaging/copyright
         DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/doc/libmuster-dev COMPONENT dev)
 
-if(SYSTEMD_FOUND)
-  set(MUSTER_SYSTEMD_TARGET PkgConfig::SYSTEMD)
-  set(MUSTER_PC_SYSTEMD "-lsystemd ")
-endif()
 # The prefix is relative to the .pc file, so the same file works with "cmake --install --prefix" and cpack.
 if(IS_ABSOLUTE "${CMAKE_INSTALL_LIBDIR}")
   set(MUSTER_PC_PREFIX ${CMAKE_INSTALL_PREFIX})
@@ -34,13 +30,11 @@ foreach(folder IN LISTS Boost_INCLUDE_DIRS)
   endif()
 endforeach()
 
-# The library has one archive per folder, named as in the build: muster::registry and so on.
+# The library has one archive per folder. The grid's folders come last in this list, and are not installed.
 get_property(libraries GLOBAL PROPERTY MUSTER_LIBRARIES)
-# Only the program has the DNS server and the agent, so that users of the registry's libraries need no ldns.
-list(REMOVE_ITEM libraries muster_front_end_dns muster_agent muster_local_locator)
+list(REMOVE_ITEM libraries muster_slice) # only the grid uses these interfaces
 # After this target is built, "cmake --install" and cpack find all that they need.
 add_custom_target(installable)
-add_dependencies(installable ${libraries})
 
 function(muster_install_pc_file module)
   configure_file(packaging/${module}.pc.in packaging/${module}.pc @ONLY)
@@ -48,11 +42,10 @@ function(muster_install_pc_file module)
 endfunction()
 
 # muster_install_module(<module> <last> [target...]): takes the targets up to <last> from `libraries`, and installs them
-# with their released names and the further targets, and with <module>.pc and <module>-targets.cmake. A program needs
-# only its module's dependencies.
+# with the further targets, and with <module>.pc and <module>-targets.cmake. A program needs only its module's
+# dependencies.
 function(muster_install_module module last)
-  get_property(targets GLOBAL PROPERTY MUSTER_RELEASED_TARGETS_OF_${module})
-  list(APPEND targets ${ARGN})
+  set(targets ${ARGN})
   set(MUSTER_PC_LIBS "")
   while(last IN_LIST libraries)
     list(POP_FRONT libraries library)
@@ -62,6 +55,7 @@ function(muster_install_module module last)
       string(PREPEND MUSTER_PC_LIBS "-l${library} ") # each before its dependencies
     endif()
   endwhile()
+  add_dependencies(installable ${targets})
   install(TARGETS ${targets} EXPORT ${module}-targets ARCHIVE COMPONENT dev)
   install(EXPORT ${module}-targets NAMESPACE muster:: DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/muster COMPONENT dev)
   muster_install_pc_file(${module})
@@ -77,15 +71,11 @@ else()
   list(REMOVE_ITEM libraries muster_curl)
 endif()
 if(TARGET muster_ice_runtime)
-  muster_install_module(muster muster_ice_runtime muster_zeroc_ice)
-  install(DIRECTORY ${PROJECT_BINARY_DIR}/slice/ DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/muster/slice COMPONENT dev
-          FILES_MATCHING PATTERN "*.h" PATTERN ice EXCLUDE PATTERN CMakeFiles EXCLUDE)
+  list(TRANSFORM MUSTER_PARTS_WITH_ICE REPLACE ".+" "muster_\\0_with_ice" OUTPUT_VARIABLE parts)
+  muster_install_module(muster muster_ice_runtime muster_zeroc_ice ${parts})
+  muster_install_pc_file(muster-registry)
   install(DIRECTORY slice/Muster DESTINATION ${CMAKE_INSTALL_DATADIR}/muster/slice COMPONENT dev
           FILES_MATCHING PATTERN "*.ice")
-endif()
-if(MUSTER_REGISTRY)
-  list(GET libraries -1 last)
-  muster_install_module(muster-registry ${last} muster_spdlog muster_systemd)
 endif()
 
 configure_file(cmake/install_headers.cmake.in install_headers.cmake @ONLY)

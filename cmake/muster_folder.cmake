@@ -61,15 +61,14 @@ function(muster_link_folders target)
   endforeach()
 endfunction()
 
-# In release 0.1.0 these targets brought Ice with them. released_names.cmake keeps their names for that.
-set(MUSTER_RELEASED_WITH_ICE message receptionist placement routing)
-# Programs link a folder's library as muster::<name>, unless a release has given that name to another target.
-foreach(name IN LISTS MUSTER_RELEASED_WITH_ICE)
+# Programs link a folder's library as muster::<name>, except for the following. muster/ice/runtime defines targets with
+# the names in MUSTER_PARTS_WITH_ICE, which link Ice too.
+set(MUSTER_PUBLIC_NAME_OF_runtime actors)
+set(MUSTER_PUBLIC_NAME_OF_ice_runtime runtime)
+set(MUSTER_PARTS_WITH_ICE message receptionist placement routing)
+foreach(name IN LISTS MUSTER_PARTS_WITH_ICE)
   set(MUSTER_PUBLIC_NAME_OF_${name} ${name}_without_ice)
 endforeach()
-set(MUSTER_PUBLIC_NAME_OF_runtime actors)
-set(MUSTER_PUBLIC_NAME_OF_os os_base)
-set(MUSTER_PUBLIC_NAME_OF_ice grid_ice)
 
 # muster_glob_folder(<list>): the *.cpp of this folder, and of its subfolders that have no CMakeLists.txt.
 function(muster_glob_folder list)

@@ -44,7 +44,7 @@ if(NOT (ICE_INCLUDE_DIR AND ICE_LIBRARY AND ICESSL_LIBRARY AND SLICE2CPP_PROGRAM
 endif()
 
 add_library(muster_zeroc_ice INTERFACE)
-set_target_properties(muster_zeroc_ice PROPERTIES EXPORT_NAME muster_ice_runtime) # as released
+set_target_properties(muster_zeroc_ice PROPERTIES EXPORT_NAME zeroc_ice)
 target_compile_definitions(muster_zeroc_ice INTERFACE ICE_CPP11_MAPPING)
 target_include_directories(muster_zeroc_ice SYSTEM INTERFACE $<BUILD_INTERFACE:${ICE_INCLUDE_DIR}>)
 target_link_libraries(muster_zeroc_ice INTERFACE ${ICE_LIBRARY} ${ICESSL_LIBRARY} Threads::Threads)

@@ -69,8 +69,7 @@ function(muster_slice_compile export_name)
 
   add_library(${target} STATIC ${sources})
   # BEFORE, because /usr/include has stock headers of the same names. SYSTEM, because the code is generated.
-  target_include_directories(${target} SYSTEM BEFORE PUBLIC
-      $<BUILD_INTERFACE:${out}> $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}/muster/slice>)
+  target_include_directories(${target} SYSTEM BEFORE PUBLIC $<BUILD_INTERFACE:${out}>)
   target_link_libraries(${target} PUBLIC muster_zeroc_ice)
   target_compile_options(${target} PRIVATE -w $<$<CONFIG:Debug>:-O0>)
   target_compile_features(${target} PUBLIC cxx_std_23)

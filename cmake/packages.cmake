@@ -46,13 +46,10 @@ set(CPACK_DEBIAN_RUNTIME_PACKAGE_CONTROL_EXTRA conffiles postinst prerm postrm)
 list(TRANSFORM CPACK_DEBIAN_RUNTIME_PACKAGE_CONTROL_EXTRA PREPEND ${PROJECT_SOURCE_DIR}/packaging/)
 set(CPACK_DEBIAN_DEV_PACKAGE_NAME libmuster-dev)
 set(CPACK_DEBIAN_DEV_PACKAGE_SECTION libdevel)
-# A program with actors needs the packages in dev_depends. A program that links muster::runtime or the registry's
-# libraries also needs those in dev_recommends.
+# A program with actors needs the packages in dev_depends. A program that links muster::runtime, muster::client or
+# muster::arbiter also needs some of those in dev_recommends.
 set(dev_depends pkg-config libssl-dev libfmt-dev "libboost1.81-dev | libboost1.83-dev")
-set(dev_recommends
-    libzeroc-ice-dev libspdlog-dev liblmdb-dev libxxhash-dev libexpat1-dev libcrypt-dev libsystemd-dev
-    libcurl4-openssl-dev libre2-dev "prometheus-cpp-dev | libprometheus-cpp-dev"
-    "libboost-json1.81-dev | libboost-json1.83-dev")
+set(dev_recommends libzeroc-ice-dev libcurl4-openssl-dev "libboost-json1.81-dev | libboost-json1.83-dev")
 list(JOIN dev_depends ", " CPACK_DEBIAN_DEV_PACKAGE_DEPENDS)
 list(JOIN dev_recommends ", " CPACK_DEBIAN_DEV_PACKAGE_RECOMMENDS)
 set(CPACK_COMPONENT_RUNTIME_DESCRIPTION

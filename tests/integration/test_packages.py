@@ -17,8 +17,7 @@ TARBALL = f"muster-0.10.0-linux-{os.uname().machine}"
 # The tests build this program against the package libmuster-dev. It is small, so it compiles quickly. It still needs a
 # static library and headers from the package, and every header that these headers include.
 CONSUMER = """#include <muster/base/error.hpp>
-#include <muster/base/utf8.hpp>
-int main() { return muster::utf8_length("m") == 1 ? 0 : 1; }
+int main() { return to_string(muster::errc::timed_out).empty(); }
 """
 CONSUMER_BUILD = """cmake_minimum_required(VERSION 4.4)
 project(consumer LANGUAGES CXX)
@@ -210,10 +209,11 @@ class PackagesTest(unittest.TestCase):
         files = self.files("libmuster-dev")
         libdir = os.path.dirname(next(path for path in files if path.endswith("/libmuster_ice_runtime.a")))
         for path in ("/usr/include/muster/muster.hpp", "/usr/include/muster/actor/test_system.hpp",
-                     "/usr/share/doc/libmuster-dev/copyright", f"{libdir}/libmuster_registry.a",
+                     "/usr/share/doc/libmuster-dev/copyright", f"{libdir}/libmuster_receptionist.a",
                      f"{libdir}/cmake/muster/musterConfig.cmake", f"{libdir}/cmake/muster/musterConfigVersion.cmake",
                      f"{libdir}/pkgconfig/muster.pc"):
             self.assertIn(path, files)
+        self.assertFalse([path for path in files if "/muster/grid/" in path or path.endswith("/libmuster_registry.a")])
         self.assertFalse([path for path in files if path.startswith(("/usr/bin", "/usr/share/doc/muster/"))])
 
     def test_the_copyright_file_names_the_licence_that_linking_ice_requires(self):
@@ -240,16 +240,15 @@ class PackagesTest(unittest.TestCase):
 
     def test_libmuster_dev_depends_on_the_packages_that_its_pkg_config_and_cmake_files_require(self):
         self.assert_depends("libmuster-dev", "pkg-config", "libssl-dev", r"libboost1\.\d+-dev")
-        self.assertIn("libzeroc-ice-dev", self.dependencies("libmuster-dev", "Recommends"))
+        self.assertLessEqual({"libzeroc-ice-dev", "libcurl4-openssl-dev"},
+                             self.dependencies("libmuster-dev", "Recommends"))
         self.assertNotIn("liblmdb-dev", self.dependencies("libmuster-dev"))
-        for our_module, relation, example in (("muster-actors", "Depends", "fmt"),
-                                              ("muster-registry", "Recommends", "lmdb")):
-            required = set(self.pkg_config("--print-requires", our_module)) - {"muster"}
-            self.assertIn(example, required)
-            for module in required:
-                pc_file = os.path.join(*self.pkg_config("--variable=pcfiledir", module), module + ".pc")
-                owner = run("dpkg", "-S", pc_file).split(":")[0]
-                self.assertIn(owner, self.dependencies("libmuster-dev", relation), f"{module}.pc belongs to {owner}")
+        required = self.pkg_config("--print-requires", "muster-actors")
+        self.assertIn("fmt", required)
+        for module in required:
+            pc_file = os.path.join(*self.pkg_config("--variable=pcfiledir", module), module + ".pc")
+            owner = run("dpkg", "-S", pc_file).split(":")[0]
+            self.assertIn(owner, self.dependencies("libmuster-dev"), f"{module}.pc belongs to {owner}")
 
     def test_libmuster_dev_names_its_compiler_and_refuses_an_older_one(self):
         self.assertIn("need GCC 16", run("dpkg-deb", "-f", self.packages["libmuster-dev"], "Description"))
@@ -279,11 +278,9 @@ class PackagesTest(unittest.TestCase):
     def test_a_program_with_actors_is_built_without_the_registrys_dependencies(self) -> None:
         self.build_with_cmake(CONSUMER_BUILD, *WITHOUT_REGISTRY_DEPENDENCIES)
 
-    def test_the_registrys_libraries_are_available_only_with_their_dependencies(self) -> None:
-        self.build_with_cmake(CONSUMER_BUILD.replace("muster::runtime", "muster::ice muster::os"))
-        with self.assertRaisesRegex(AssertionError, "The component registry needs spdlog"):
-            self.build_with_cmake(CONSUMER_BUILD.replace("REQUIRED", "REQUIRED COMPONENTS registry"),
-                                  *WITHOUT_REGISTRY_DEPENDENCIES)
+    def test_the_component_registry_needs_none_of_the_registrys_dependencies(self) -> None:
+        self.build_with_cmake(CONSUMER_BUILD.replace("REQUIRED", "REQUIRED COMPONENTS registry"),
+                              *WITHOUT_REGISTRY_DEPENDENCIES)
 
     def test_without_dpkg_shlibdeps_packaging_fails_with_an_explanation(self):
         packages = os.path.join(self.folder, "none")

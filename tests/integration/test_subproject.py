@@ -37,7 +37,8 @@ FetchContent_MakeAvailable(muster)
 remember(settings-after)
 
 add_executable(shop shop.cpp)
-target_link_libraries(shop PRIVATE muster::runtime)
+target_link_libraries(shop PRIVATE
+    muster::runtime muster::message muster::receptionist muster::placement muster::routing)
 install(TARGETS shop)
 add_test(NAME shop COMMAND shop)
 """
@@ -47,7 +48,6 @@ PROGRAM = """#include <future>
 #include <string>
 
 #include "muster/muster.hpp"
-#include "muster/os/base/actor_pool.hpp"  // an include path of 0.1.0
 
 struct question {
   static constexpr std::string_view message_name = "shop.question";
