@@ -8,6 +8,7 @@ import unittest
 from pathlib import Path
 
 from support.grid import wait_until
+from support.ports import free_port
 from support.privileges import ONE_USER, needs_prefix
 from support.program import Program
 
@@ -15,7 +16,7 @@ SOURCES = Path(__file__).resolve().parents[2]
 ICE_FILES = ("/usr/include/Ice*", "/usr/share/ice", "/usr/bin/slice2cpp", "/usr/lib/*/libIce*")
 
 PROJECT = """cmake_minimum_required(VERSION 4.4)
-project(chat LANGUAGES CXX)
+project(greeter LANGUAGES CXX)
 if(MUSTER_SOURCES)
   include(FetchContent)
   FetchContent_Declare(muster SOURCE_DIR ${MUSTER_SOURCES})
@@ -27,15 +28,15 @@ else()
   find_package(muster REQUIRED COMPONENTS arbiter)
   find_package(PkgConfig REQUIRED)
   pkg_check_modules(MODULE REQUIRED muster-actors muster-arbiter)
-  add_executable(chat_by_pkg_config chat.cpp)
-  target_compile_options(chat_by_pkg_config PRIVATE ${MODULE_CFLAGS})
-  target_link_libraries(chat_by_pkg_config PRIVATE ${MODULE_LDFLAGS})
+  add_executable(greeter_by_pkg_config greeter.cpp)
+  target_compile_options(greeter_by_pkg_config PRIVATE ${MODULE_CFLAGS})
+  target_link_libraries(greeter_by_pkg_config PRIVATE ${MODULE_LDFLAGS})
   find_package(GTest REQUIRED)
   add_executable(failover failover.cpp)
   target_link_libraries(failover PRIVATE muster::testing GTest::gtest_main)
 endif()
-add_executable(chat chat.cpp)
-target_link_libraries(chat PRIVATE muster::actors muster::arbiter)
+add_executable(greeter greeter.cpp)
+target_link_libraries(greeter PRIVATE muster::actors muster::arbiter)
 """
 
 
@@ -52,6 +53,10 @@ def run(*command):
     assert result.returncode == 0, f"{command}: {result.stdout[-4000:]}{result.stderr[-4000:]}"
 
 
+def first_sample(text):
+    return text.split("```cpp\n")[1].split("```")[0]
+
+
 @needs_prefix(*ONE_USER, "--mount")
 class WithoutIceTest(unittest.TestCase):
     def setUp(self):
@@ -63,31 +68,31 @@ class WithoutIceTest(unittest.TestCase):
 
     def build_programs(self, option):
         (self.folder / "CMakeLists.txt").write_text(PROJECT)
-        shutil.copy(SOURCES / "tests/released/0.2.0/chat.cpp", self.folder)
+        (self.folder / "greeter.cpp").write_text(first_sample((SOURCES / "README.md").read_text("utf-8")))
         guide = (SOURCES / "docs/guide/actors.md").read_text("utf-8").split("## Test a cluster")[1]
-        (self.folder / "failover.cpp").write_text(guide.split("```cpp\n")[1].split("```")[0])
+        (self.folder / "failover.cpp").write_text(first_sample(guide))
         launcher = ["-DCMAKE_CXX_COMPILER_LAUNCHER=ccache"] if shutil.which("ccache") else []
         run("cmake", "-S", self.folder, "-B", self.folder / "build", "-G", "Ninja", option, *launcher,
             f"-DCMAKE_CXX_COMPILER={os.environ['MUSTER_CXX']}")
         run("cmake", "--build", self.folder / "build")
 
-    def assert_they_chat(self, first, second):
-        anna = self.enterContext(Program(*without_ice(self.folder / "build" / first, "anna")))
-        port = anna.wait_line(r"Join me at .* -p (\d+)")[1]
-        bert = self.enterContext(Program(*without_ice(self.folder / "build" / second, "bert", f"127.0.0.1:{port}")))
-        wait_until(lambda: bert.write_line("hello") or "hello" in anna.lines, "anna prints the line of bert")
+    def assert_they_meet(self, first, second):
+        build, address = self.folder / "build", f"127.0.0.1:{free_port()}"
+        anna = self.enterContext(Program(*without_ice(build / first, "--name", "anna", "--listen", address)))
+        bert = self.enterContext(Program(*without_ice(build / second, "--name", "bert", "--seed", address)))
+        wait_until(lambda: anna.lines[-1] == bert.lines[-1] == "anna bert can greet", "both list both nodes")
 
     def test_find_package_and_pkg_config(self):
         with self.assertRaisesRegex(AssertionError, "error while loading shared libraries.*libIce"):
             run(os.environ["MUSTER_BINARY"], "--version")
         run("cmake", "--install", os.environ["MUSTER_BUILD"], "--prefix", self.folder / "prefix", "--component", "dev")
         self.build_programs(f"-DCMAKE_PREFIX_PATH={self.folder / 'prefix'}")
-        self.assert_they_chat("chat", "chat_by_pkg_config")
+        self.assert_they_meet("greeter", "greeter_by_pkg_config")
         run(self.folder / "build/failover")
 
     def test_fetch_content(self):
         self.build_programs(f"-DMUSTER_SOURCES={SOURCES}")
-        self.assert_they_chat("chat", "chat")
+        self.assert_they_meet("greeter", "greeter")
 
 
 if __name__ == "__main__":

@@ -17,11 +17,11 @@ that was left out.
                    company's container
   GROUP            runs only these groups of long tests, which are otherwise left out:
                      seeds         several hundred more seeds of each simulation, and the tests that inject bugs into them
-                     upgrades      users' programs of earlier releases, and this build beside the released muster. That
-                                   is built once from the git history, and kept in ~/.cache/muster
+                     upgrades      the latest release's programs and the examples, and this build beside the released
+                                   muster. That is built once from the git history, and kept in ~/.cache/muster
                      peers         Consul, Traefik, Prometheus, Kubernetes and OpenTelemetry from conda-forge, by micromamba;
                                    and Ice 3.8 from Debian unstable
-                     subprojects   the library as a part of another project, and built without Ice
+                     subprojects   the library as a part of another project and without Ice, and each header alone
                      arm           the library, cross-compiled for aarch64, under qemu-user. It needs micromamba
                      packages      the Debian packages; and, for root, their use on Debian 12 and 13 and under systemd
   --all            adds all groups but peers, and two builds: asan (address and undefined behaviour sanitizers) runs most
@@ -46,7 +46,7 @@ declare -A tests_of=(
   [seeds]='sim\.(more_seeds_|simulat|every_kind/)'
   [upgrades]='integration\.(upgrade|released_programs)'
   [peers]='integration\.peers'
-  [subprojects]='integration\.(subproject|without_ice)$'
+  [subprojects]='integration\.(installed_headers|subproject|without_ice)$'
   [arm]='integration\.arm$'
   [packages]='integration\.(packages|bare_debian|systemd)$'
 )
