@@ -17,9 +17,10 @@ def as_options(properties):
     return [f"--{name}={value}" for name, value in properties.items()]
 
 
-def start_unnamed(cluster, seed, certificate):
+def start_unnamed(cluster, seed, certificate, program=MUSTER):
     """Starts a member that derives its name from the certificate."""
     node = cluster.add(f"unnamed-{len(cluster.nodes)}")
+    node.program = program
     node.run(["--json", "--listen", node.endpoint, "--seed", seed.endpoint, *as_options(certificate)])
     return node
 

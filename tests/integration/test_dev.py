@@ -348,15 +348,14 @@ class SmallProjectTest(DevTest):
         self.assertIn("the upgrade tests need the released commit", result.stderr)
 
     def test_the_released_programs_in_the_cache_are_not_built_again(self):
-        self.make_project('add_test(integration.upgrade sh -c "$MUSTER_RELEASED && $MUSTER_RELEASED_0_2")')
-        cache = pathlib.Path(self.data, "cache/muster/released")
-        # Each run fails at the next release that the cache lacks, because this project has no history.
-        for _ in range(7):
-            self.assertEqual(self.run_tests("--all").returncode, 1)
-            [folder] = [folder for folder in cache.iterdir() if not (folder / "built").exists()]
-            (folder / "build/release/bin").mkdir(parents=True)
-            (folder / "build/release/bin/muster").symlink_to(shutil.which("true"))
-            (folder / "built").touch()
+        self.make_project('add_test(integration.upgrade sh -c "$MUSTER_RELEASED")')
+        # The first run only makes the release's folder, because this project has no history.
+        self.assertEqual(self.run_tests("--all").returncode, 1)
+        [folder] = pathlib.Path(self.data, "cache/muster/released").iterdir()
+        (folder / "build/release/bin").mkdir(parents=True)
+        for program in ("muster", "test_member"):
+            (folder / "build/release/bin" / program).symlink_to(shutil.which("true"))
+        (folder / "built").touch()
         self.assertRegex(self.run_tests("--all").stdout, r"integration\.upgrade \.+ +Passed")
 
     def test_the_long_tests_run_only_with_all_or_with_their_group(self):

@@ -140,6 +140,13 @@ class Release030Test(StoredAgents):
         wait_until(lambda: "event=remove_application subject=site" in self.server.muster("events"), "it is recorded")
         self.assertIn("event=add_application subject=site", self.server.muster("events"))
 
+    def test_the_output_of_a_program_is_still_shown(self):
+        with open(self.agent.data / "output/site-2.out", "a", encoding="utf-8") as file:
+            file.write("before the upgrade\n")
+        self.start()
+        wait_until(lambda: "before the upgrade\n" in self.server.muster("logs", "site-2", "--file", "stdout"),
+                   "the stored output is shown")
+
     def test_the_plain_agent_finds_the_server_that_it_has_noted(self):
         self.start(self.server)
         self.agent.servers = [self.grid.add_server("absent")]
@@ -236,6 +243,11 @@ class Release040Test(Release030Test):
             connection.settimeout(WAIT_MAX_S)
             record_header = stream.read(5)  # RFC 8446, section 5.1: it ends with the length of the ClientHello
             self.assertIn(b"vault.example.org", stream.read(int.from_bytes(record_header[3:])))
+
+    def test_the_stored_certificate_can_be_revoked(self):
+        self.start()
+        self.server.muster("nodes", "revoke", "n")
+        self.agent.wait_log("event=own_certificate_revoked")
 
     def start_third_agent(self, **properties):
         agent = self.grid.add_agent("m", self.server, "--tls", self.tls / "m", **properties)

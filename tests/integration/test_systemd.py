@@ -168,10 +168,7 @@ class PackageTest(UnitTests, MachineTest):
     def setUpClass(cls):
         folder = cls.make_folder()
         dependencies = set()
-        variables = {"0.3.0": "MUSTER_RELEASED_0_3", "0.4.0": "MUSTER_RELEASED_0_4", "0.5.0": "MUSTER_RELEASED_0_5",
-                     "0.6.0": "MUSTER_RELEASED_0_6", "0.7.0": "MUSTER_RELEASED_0_7", "0.9.0": "MUSTER_RELEASED"}
-        released = {version: pathlib.Path(os.environ[variable]).parents[1] for version, variable in variables.items()}
-        for name, build in {"new": BUILD, **released}.items():
+        for name, build in {"new": BUILD, "released": pathlib.Path(os.environ["MUSTER_RELEASED"]).parents[1]}.items():
             run("cpack", "--config", build / "CPackConfig.cmake", "-B", folder / name,
                 "-D", "CPACK_COMPONENTS_ALL=runtime")
             [package] = (folder / name).glob("*.deb")
@@ -203,34 +200,16 @@ class PackageTest(UnitTests, MachineTest):
             self.assertEqual(self.pids(unit), pids)
             self.machine.run(f"systemctl stop {unit}")
 
-    def check_that_an_upgrade_keeps_all_pids(self, version):
-        self.machine.run(f"dpkg --purge muster; dpkg --install /root/{version}.deb")
+    def test_an_upgrade_from_0_9_0_keeps_all_pids(self):
+        self.machine.run("dpkg --purge muster; dpkg --install /root/released.deb")
         pids = self.start_agent()
-        self.assertIn(version, self.machine.run("muster nodes list"))
+        self.assertIn("0.9.0", self.machine.run("muster nodes list"))
         self.install_unattended("/root/new.deb")
         self.machine.run(f"systemctl reload {AGENT}")
         self.assertEqual(self.machine.run(f"/proc/{pids[0]}/exe --version"), run(MUSTER, "--version").strip())
         wait_until(lambda: self.machine.run("muster servers list").count(" active ") == 2, "the agent has them again")
         self.assertEqual(self.pids(), pids)
         self.assertEqual(self.machine.run(f"cat /etc/default/{AGENT}"), f"OPTIONS={OPTIONS}")
-
-    def test_an_upgrade_from_0_3_0_keeps_all_pids(self):
-        self.check_that_an_upgrade_keeps_all_pids("0.3.0")
-
-    def test_an_upgrade_from_0_4_0_keeps_all_pids(self):
-        self.check_that_an_upgrade_keeps_all_pids("0.4.0")
-
-    def test_an_upgrade_from_0_5_0_keeps_all_pids(self):
-        self.check_that_an_upgrade_keeps_all_pids("0.5.0")
-
-    def test_an_upgrade_from_0_6_0_keeps_all_pids(self):
-        self.check_that_an_upgrade_keeps_all_pids("0.6.0")
-
-    def test_an_upgrade_from_0_7_0_keeps_all_pids(self):
-        self.check_that_an_upgrade_keeps_all_pids("0.7.0")
-
-    def test_an_upgrade_from_0_9_0_keeps_all_pids(self):
-        self.check_that_an_upgrade_keeps_all_pids("0.9.0")
 
     def test_a_purge_ends_the_programs_of_a_dead_agent(self):
         self.start_agent()

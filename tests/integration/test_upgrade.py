@@ -1,9 +1,9 @@
 """Rolling upgrades of a cluster and of a registry, from the latest release (`RELEASED`) to this build (`MUSTER`).
 
-Subclasses repeat the tests with each release from 0.7.0 (`RELEASED_0_7`) back to 0.2.0 (`RELEASED_0_2`).
-The other releases are covered by what they stored and sent: see test_stored_data*.py.
+Earlier releases are covered by what they stored: see test_stored_data*.py.
 """
 
+import json
 import os
 import signal
 import subprocess
@@ -14,35 +14,32 @@ from support.commands import muster, run
 from support.conversations import KEY
 from support.grid import MUSTER, WAIT_MAX_S, Grid, wait_until
 from support.ice_client import communicator, locator_of
-from support.members import PATIENT, Member, MemberTest, once_each
+from support.members import MEMBER, PATIENT, Member, MemberTest, once_each
 from support.objects import wait_active_slaves
-from support.placement_test import start_serving, wait_served
-from support.privileges import needs_namespaces
+from support.placement_test import PlacementTest, start_serving, wait_served
 from support.receptionists import UNSUSPECTING, Cluster, wait_same_listing, wait_all_reachable
 from test_admin import APPLICATION
-from test_bridge_addresses import ThreeReplicasTest
 import test_callers as callers
 import test_routing as routing
 
-for variable in ("MUSTER_RELEASED", "MUSTER_RELEASED_0_7", "MUSTER_RELEASED_0_6", "MUSTER_RELEASED_0_5",
-                 "MUSTER_RELEASED_0_4", "MUSTER_RELEASED_0_3", "MUSTER_RELEASED_0_2"):
-    assert variable in os.environ, f"{variable} names a released program; ./dev test builds it and sets this"
+assert "MUSTER_RELEASED" in os.environ, "MUSTER_RELEASED names the released program; ./dev test builds it and sets this"
 RELEASED = os.environ["MUSTER_RELEASED"]
-RELEASED_0_7 = os.environ["MUSTER_RELEASED_0_7"]
-RELEASED_0_6 = os.environ["MUSTER_RELEASED_0_6"]
-RELEASED_0_5 = os.environ["MUSTER_RELEASED_0_5"]
-RELEASED_0_4 = os.environ["MUSTER_RELEASED_0_4"]
-RELEASED_0_3 = os.environ["MUSTER_RELEASED_0_3"]
-RELEASED_0_2 = os.environ["MUSTER_RELEASED_0_2"]
+RELEASED_MEMBER = os.path.join(os.path.dirname(RELEASED), "test_member")
 
 
 def version_of(program):
     return run(program, "--version").stdout.split()[1]
 
 
-class EachCluster:
-    """The tests of a cluster that hold for every release. `released` is its program."""
+def wait_same_digest(*databases):
+    """Waits until these databases of running replicas have the same digest of their rows."""
+    def is_same():
+        [digest] = {json.loads(muster("db", "stat", path, "--json"))["digest"] for path in databases}
+        return digest is not None
+    wait_until(is_same, "the replicas have the same digest")
 
+
+class ClusterTest(unittest.TestCase):
     def setUp(self):
         self.cluster = self.enterContext(Cluster(properties=UNSUSPECTING))
 
@@ -69,7 +66,7 @@ class EachCluster:
                     node.wait_event("echoed", lambda event, other=other: event["ref"]["node"] == other.name)
 
     def test_listings_and_messages_work_at_each_step_of_a_rolling_upgrade(self):
-        nodes = [self.start(name, self.released) for name in "ABCDE"]
+        nodes = [self.start(name, RELEASED) for name in "ABCDE"]
         self.check(nodes)
         for number, old in enumerate(nodes):
             old.process.send_signal(signal.SIGTERM)
@@ -80,7 +77,7 @@ class EachCluster:
             self.check(nodes)
 
     def test_a_killed_node_of_either_version_disappears_from_the_listings_of_both_versions(self):
-        programs = {"old-1": self.released, "new-1": MUSTER, "old-2": self.released, "new-2": MUSTER}
+        programs = {"old-1": RELEASED, "new-1": MUSTER, "old-2": RELEASED, "new-2": MUSTER}
         nodes = [self.start(name, program) for name, program in programs.items()]
         self.check(nodes)
         for victim in nodes[2:]:
@@ -90,14 +87,10 @@ class EachCluster:
             for node, event_count in zip(nodes, event_counts):
                 node.wait_listing(KEY, [f"{other.name}/user/of-{other.name}" for other in nodes], since=event_count)
 
-
-class ClusterTest(EachCluster, unittest.TestCase):
-    released = RELEASED
-
     def test_a_guest_of_either_version_lists_and_calls_all_members_through_one_of_the_other(self):
-        old, new = self.start("A", self.released), self.start("B", MUSTER)
+        old, new = self.start("A", RELEASED), self.start("B", MUSTER)
         self.check([old, new])
-        for program, seed in ((MUSTER, old), (self.released, new)):
+        for program, seed in ((MUSTER, old), (RELEASED, new)):
             keys = run(program, "receptionist", "keys", "kept", "--seed", seed.endpoint)
             self.assertEqual((keys.returncode, keys.stdout), (0, "kept\t2\n"), keys.stderr)
             guest = self.cluster.add(f"guest-of-{seed.name}")
@@ -108,24 +101,28 @@ class ClusterTest(EachCluster, unittest.TestCase):
             for name in "AB":
                 guest.wait_event("echoed", lambda event, name=name: event["ref"]["node"] == name)
 
-    def test_a_member_with_a_derived_name_joins_a_released_one(self):
+    def check_derived_name(self, seed_program, joining_program):
         cluster = self.enterContext(Cluster("ssl", UNSUSPECTING))
         authority = Authority(cluster.directory, "shop")
-        old = cluster.add("A", **authority.issue("A"))
-        old.program = self.released
-        old.start().register(KEY, "of-A")
-        new = callers.start_unnamed(cluster, old, authority.issue("till"))
-        self.assertRegex(new.wait_event("joined")["node"], r"^till\+")
-        self.assertEqual(new.ask(f"send {KEY} hello", "echoed")["ref"]["node"], "A")
+        seed = cluster.add("A", **authority.issue("A"))
+        seed.program = seed_program
+        seed.start().register(KEY, "of-A")
+        joining = callers.start_unnamed(cluster, seed, authority.issue("till"), joining_program)
+        self.assertRegex(joining.wait_event("joined")["node"], r"^till\+")
+        self.assertEqual(joining.ask(f"send {KEY} hello", "echoed")["ref"]["node"], "A")
+
+    def test_a_current_member_with_a_derived_name_joins_a_released_one(self):
+        self.check_derived_name(RELEASED, MUSTER)
+
+    def test_a_released_member_with_a_derived_name_joins_a_current_one(self):
+        self.check_derived_name(MUSTER, RELEASED)
 
 
 class MixedMembersTest(MemberTest):
-    released = RELEASED
-
     def test_a_node_of_the_released_version_delays_nothing_and_lists_the_singleton(self) -> None:
         members = self.start_members("AB", PATIENT)
         old_node = self.cluster.add("old")
-        old_node.program = self.released
+        old_node.program = RELEASED
         old_node.start()
         start_serving(members, timeout_ms=25_000)
         wait_served(members)
@@ -140,7 +137,7 @@ class MixedMembersTest(MemberTest):
     def test_a_node_of_the_released_version_passes_on_the_roles_of_others_and_is_a_routee(self) -> None:
         [first] = self.start_members("A", PATIENT)
         old_node = self.cluster.add("old")
-        old_node.program = self.released
+        old_node.program = RELEASED
         old_node.start().register("work", "worker")
         second = Member(self.cluster, "B")
         second.properties = {"cluster.roles": "web,heavy", "cluster.seeds": old_node.endpoint}
@@ -155,9 +152,80 @@ class MixedMembersTest(MemberTest):
         self.assertNotIn("offence", old_node.errors())  # the old node has logged no violation of the protocol
 
 
-class EachRegistry:
-    """The tests of a registry that hold for every release. `released` is its program."""
+class MembersUnderLoadTest(PlacementTest):
+    """Programs that are built with either version of the library host a singleton and entities, and call them."""
 
+    def start_mixed(self, released_names, properties):
+        """Starts the members A to D, in this order. So A is the oldest, and runs the singleton."""
+        self.cluster = self.enterContext(Cluster(properties=properties))
+        members = []
+        for name in "ABCD":
+            members.append(Member(self.cluster, name))
+            if name in released_names:
+                members[-1].program = RELEASED_MEMBER
+            members[-1].join()
+        for member in members:
+            member.wait_value("reachable", once_each(members))
+        return members
+
+    def assert_no_call_has_failed(self, *members):
+        for member in members:
+            member.do("rest")
+            self.assertEqual(member.failures(), [], member.errors())
+
+    def test_no_call_fails_during_a_rolling_upgrade(self):
+        members = self.start_mixed("ABCD", {**PATIENT, "cluster.keep-majority": "true",
+                                            "cluster.majority-delay": "30s"})
+        start_serving(members, timeout_ms=25_000)
+        for _ in range(len(members)):
+            wait_served(members)
+            oldest = members.pop(0)
+            members[0].wait_answers(f"singleton on {oldest.name}", count=3)
+            self.assert_no_call_has_failed(oldest)
+            self.assertEqual(oldest.quit(), 0, oldest.errors())
+            oldest.program = MEMBER
+            oldest.join()
+            start_serving([oldest], timeout_ms=25_000)
+            members.append(oldest)
+        wait_served(members)
+        self.assert_no_call_has_failed(*members)
+        self.assert_exclusive()
+
+    def check_failover(self, released_names):
+        """Delivery is at-most-once, so a call to an actor of the killed member may fail. Only `watcher` makes such
+        calls. The other survivors call each other throughout, and the singleton and the entities once those are back.
+        """
+        killed, *survivors = members = self.start_mixed(released_names, PATIENT)
+        *callers_of_survivors, watcher = survivors
+        for member in members:
+            member.do("host 25000")
+        routing.start_serving(*survivors)
+        routing.wait_connected(survivors)
+        for member in callers_of_survivors:
+            member.do("load jobs")
+        watcher.do("load placed")
+        wait_served(members)
+        watcher.wait_answers("singleton on A", count=3)
+
+        killed.kill()
+        watcher.wait_answers("singleton on B", count=3)
+        wait_served(survivors)
+        for member in callers_of_survivors:
+            member.wait_value("reachable", once_each(survivors))
+            member.do("load placed")
+            for responder in ("singleton on B", *(other.name for other in survivors)):
+                member.wait_answers(responder, count=3)
+        self.assert_no_call_has_failed(*callers_of_survivors)
+        self.assert_exclusive()
+
+    def test_a_current_member_takes_over_from_a_killed_released_one_and_no_call_to_a_survivor_fails(self):
+        self.check_failover("AC")
+
+    def test_a_released_member_takes_over_from_a_killed_current_one_and_no_call_to_a_survivor_fails(self):
+        self.check_failover("BD")
+
+
+class RegistryTest(unittest.TestCase):
     def setUp(self):
         self.grid = self.enterContext(Grid())
 
@@ -198,6 +266,7 @@ class EachRegistry:
         self.deploy(master)
         self.add_object(master, "with-slave")
         self.assertEqual(self.content(slave), self.content(master))
+        wait_same_digest(master.database, slave.database)
 
         master.stop()
         slave.stop()
@@ -223,23 +292,23 @@ class EachRegistry:
             self.assertNotEqual(session.openRegistryStdErr("slave1", -1).read(10_000)[1], [])
 
     def test_a_current_master_opens_a_log_file_of_a_released_slave(self):
-        self.check_log_file_of_a_slave(MUSTER, self.released)
+        self.check_log_file_of_a_slave(MUSTER, RELEASED)
 
     def test_a_released_master_opens_a_log_file_of_a_current_slave(self):
-        self.check_log_file_of_a_slave(self.released, MUSTER)
+        self.check_log_file_of_a_slave(RELEASED, MUSTER)
 
     def test_the_current_version_reads_the_event_log_and_an_export_of_the_released_version(self):
-        master = self.start("Master", self.released)
+        master = self.start("Master", RELEASED)
         self.deploy(master)
         self.add_object(master, "one")
         before = self.content(master)
         self.assertEqual(master.stop(), 0)
-        events = run(self.released, "events", master.database).stdout
+        events = run(RELEASED, "events", master.database).stdout
         self.assertIn("event=add_object subject=one", events)
         self.assertEqual(muster("events", master.database), events)
 
         export = os.path.join(self.grid.directory, "export.json")
-        self.assertEqual(run(self.released, "db", "export", master.database, export).returncode, 0)
+        self.assertEqual(run(RELEASED, "db", "export", master.database, export).returncode, 0)
         master.database += "-imported"
         muster("db", "import", export, master.database)
         master.program = MUSTER
@@ -248,7 +317,7 @@ class EachRegistry:
     def test_an_upgraded_master_keeps_the_instance_name_of_its_default_locator(self) -> None:
         """Without IceGrid.InstanceName, the master must take the name "TestGrid" from Ice.Default.Locator, which is
         "TestGrid/Locator:...". `add_object` connects to that locator, so it fails if the master has another name."""
-        master = self.start("Master", self.released)
+        master = self.start("Master", RELEASED)
         master.stop()
         master.program = MUSTER
         master.start(**{"IceGrid.InstanceName": None, "Ice.Default.Locator": self.grid.locator,
@@ -256,13 +325,13 @@ class EachRegistry:
         self.add_object(master, "hello")
 
     def test_a_current_slave_copies_a_released_master_and_replaces_it(self):
-        self.check_replication_and_promotion(self.released, MUSTER)
+        self.check_replication_and_promotion(RELEASED, MUSTER)
 
     def test_a_released_slave_copies_a_current_master_and_replaces_it(self):
-        self.check_replication_and_promotion(MUSTER, self.released)
+        self.check_replication_and_promotion(MUSTER, RELEASED)
 
     def test_the_current_version_reads_a_database_of_the_released_version_completely(self):
-        master = self.start("Master", self.released)
+        master = self.start("Master", RELEASED)
         self.deploy(master)
         for name in ("one", "two", "three"):
             self.add_object(master, name)
@@ -276,10 +345,6 @@ class EachRegistry:
         self.add_object(master, "four")
         wait_until(lambda: "four" in self.run_admin(master, "object list").split(), "the master accepts changes")
 
-
-class RegistryTest(EachRegistry, unittest.TestCase):
-    released = RELEASED
-
     def check_rejoin(self, master_program, slave_program):
         master, slave = self.start("Master", master_program), self.start("slave1", slave_program)
         self.add_object(master, "old")
@@ -291,133 +356,19 @@ class RegistryTest(EachRegistry, unittest.TestCase):
         self.assertEqual({"old", "new"} & set(self.run_admin(slave, "object list").split()), {"new"})
 
     def test_a_released_slave_rejoins_a_current_master(self):
-        self.check_rejoin(MUSTER, self.released)
+        self.check_rejoin(MUSTER, RELEASED)
 
     def test_a_current_slave_rejoins_a_released_master(self):
-        self.check_rejoin(self.released, MUSTER)
+        self.check_rejoin(RELEASED, MUSTER)
 
     def test_the_current_command_saves_and_restores_a_backup_of_a_released_master(self):
-        master = self.start("Master", self.released)
+        master = self.start("Master", RELEASED)
         self.deploy(master)
         saved = os.path.join(self.grid.directory, "saved")
         muster("backup", "save", saved, "--locator", self.grid.locator)
         self.run_admin(master, "application remove Shop")
         muster("backup", "restore", saved, "--allow-down", "--locator", self.grid.locator)
         self.assertIn("shop", self.run_admin(master, "object list").split())
-
-
-class ClusterWith070Test(ClusterTest):
-    released = RELEASED_0_7
-
-
-class MixedMembersWith070Test(MixedMembersTest):
-    released = RELEASED_0_7
-
-
-class RegistryWith070Test(RegistryTest):
-    released = RELEASED_0_7
-
-
-@needs_namespaces
-class BridgesWith070Test(ThreeReplicasTest):
-    def test_a_replica_that_cannot_identify_itself_is_reached_among_its_dead_addresses(self):
-        self.lose_master_after_a_change()
-        self.newer.stop()
-        self.newer.program = RELEASED_0_7
-        self.newer.start(wait=False).wait_accepting()
-        self.assert_start_as_master_is_refused("slave 'newer' holds")
-        self.stale.start(wait=False).wait_accepting()
-        self.add_node(self.stale.machine).start().wait_log("event=session_opened replica=newer")
-
-
-class ClusterWith060Test(ClusterTest):
-    released = RELEASED_0_6
-
-
-class MixedMembersWith060Test(MixedMembersTest):
-    released = RELEASED_0_6
-
-
-class RegistryWith060Test(RegistryTest):
-    released = RELEASED_0_6
-
-
-class ClusterWith050Test(EachCluster, unittest.TestCase):
-    released = RELEASED_0_5
-    refusal_of_guests = "before 0.6.0"
-
-    def test_a_guest_is_told_that_its_seed_is_old_and_lists_its_actors_through_a_new_one(self):
-        old, new = self.start("A", self.released), self.start("B", MUSTER)
-        self.check([old, new])
-        self.assertIn(self.refusal_of_guests, muster("receptionist", "keys", "--seed", old.endpoint, status=1))
-        self.assertIn("A/user/of-A", muster("receptionist", "find", KEY, "--seed", new.endpoint))
-
-    def test_a_derived_name_is_refused_while_an_old_member_exists(self):
-        cluster = self.enterContext(Cluster("ssl", UNSUSPECTING))
-        authority = Authority(cluster.directory, "shop")
-        old, new = (cluster.add(name, **authority.issue(name)) for name in "AB")
-        old.program = self.released
-        wait_all_reachable(old.start(), new.start())
-        certificate = authority.issue("till")
-        for seed in (old, new):
-            refused = callers.start_unnamed(cluster, seed, certificate)
-            self.assertEqual(refused.wait_end(), 1)
-            self.assertIn(f"{old.endpoint} runs a release before 0.6.0", refused.errors())
-        old.quit()
-        wait_all_reachable(new)
-        callers.start_unnamed(cluster, new, certificate).wait_event("joined")
-
-
-class MixedMembersWith050Test(MixedMembersTest):
-    released = RELEASED_0_5
-
-
-class RegistryWith050Test(EachRegistry, unittest.TestCase):
-    released = RELEASED_0_5
-
-    def test_an_old_slave_gets_no_order_to_rejoin(self):
-        master = self.start("Master", MUSTER)
-        self.start("slave1", self.released)
-        wait_active_slaves(master, 1)
-        refusal = muster("replicas", "rejoin", "slave1", "--locator", self.grid.locator_of(master), status=1)
-        self.assertIn("--initdb-from-replica Master", refusal)
-
-
-class ClusterWith040Test(ClusterWith050Test):
-    released = RELEASED_0_4
-
-
-class MixedMembersWith040Test(MixedMembersTest):
-    released = RELEASED_0_4
-
-
-class RegistryWith040Test(RegistryWith050Test):
-    released = RELEASED_0_4
-
-
-class ClusterWith030Test(ClusterWith050Test):
-    released = RELEASED_0_3
-
-
-class MixedMembersWith030Test(MixedMembersTest):
-    released = RELEASED_0_3
-
-
-class RegistryWith030Test(RegistryWith050Test):
-    released = RELEASED_0_3
-
-
-class ClusterWith020Test(ClusterWith050Test):
-    released = RELEASED_0_2
-    refusal_of_guests = "it has closed the connection"  # 0.2.0 does not answer a request that it does not know
-
-
-class MixedMembersWith020Test(MixedMembersTest):
-    released = RELEASED_0_2
-
-
-class RegistryWith020Test(RegistryWith050Test):
-    released = RELEASED_0_2
 
 
 if __name__ == "__main__":

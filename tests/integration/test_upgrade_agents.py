@@ -1,21 +1,24 @@
 """Agents and commands of the released version beside those of this build, and an agent's folder across the upgrade."""
 
 import json
-import os
 import shutil
-import signal
+import socket
 import unittest
 from pathlib import Path
 
 from support.api import events
+from support.arbiters import Etcd
 from support.commands import run
 from support.equal_servers import EqualServersTest
-from support.grid import MUSTER, wait_until
+from support.grid import MUSTER, WAIT_MAX_S, wait_until
 from support.nodes import is_alive
 from support.run_test import PLAIN, RunTest, ask
 from support.services import Agent, Web, ttl, wait_equal
+from support.takeover import PATIENT
+from test_agent_reload import DNS_QUERY, answer_count
+from test_local_locator import repeating
 from test_stored_data_agents import srv_ports
-from test_upgrade import RELEASED, RELEASED_0_3, RELEASED_0_4, RELEASED_0_5, RELEASED_0_6, RELEASED_0_7, version_of
+from test_upgrade import RELEASED, version_of, wait_same_digest
 
 TAGGED = {"wan": {"Address": "192.0.2.1", "Port": 443}}
 
@@ -139,8 +142,6 @@ class EachDirection:
             agent.wait_health({"b/w": "passing", "n/w": "passing"})
         wait_until(lambda: self.command_of(MUSTER, "token", "create", "later"), "the new master takes changes")
 
-
-class EachDirectionSince050(EachDirection):
     def test_a_slave_of_the_other_version_keeps_the_versions_and_its_command_rolls_back(self):
         slave = self.add("b", self.plain_program, "--server", self.server).start()
         for colour in ("red", "blue"):
@@ -156,8 +157,15 @@ class EachDirectionSince050(EachDirection):
         self.agent.wait_log("event=own_certificate_revoked")
         wait_equal(lambda: [row["name"] for row in slave.api(self.server.token).get("/revocations")], ["n"])
 
+    def test_a_slave_of_the_other_version_has_the_same_digest_after_each_kind_of_change(self):
+        slave = self.add("b", self.plain_program, "--server", self.server).start()
+        run_web = ("run", "web", "--on", "n", "--", "./web")
+        for command in ((*run_web, "red"), (*run_web, "blue"),
+                        ("run", "web", "--keep", "--start-first", "--delay", "5ms", "--env", "V=2"),
+                        ("app", "rollback", "web"), ("token", "create", "ci"), ("app", "remove", "web")):
+            self.command_of(self.server_program, *command)
+            wait_same_digest(self.server.data / "registry", slave.data / "registry")
 
-class EachDirectionSince060(EachDirectionSince050):
     def test_a_slave_replaces_the_dead_master(self):
         self.agent = self.add("b", self.plain_program, "--server", self.server).start()
         third = self.add("c", self.server_program, "--server", self.server).start()
@@ -177,8 +185,6 @@ class EachDirectionSince060(EachDirectionSince050):
             wait_equal(lambda: srv_ports(agent, "web.service.admin.port.consul"), ports)
             wait_equal(lambda: srv_ports(agent, "db.service.admin.port.consul"), [1, 2])
 
-
-class EachDirectionSince070(EachDirectionSince060):
     def test_events_include_the_log_of_a_slave_of_the_other_version(self):
         self.command_of(MUSTER, "run", "web", "--on", "n", "--", "./web")
         slave = self.add("b", self.plain_program, "--server", self.server).start()
@@ -197,8 +203,6 @@ class EachDirectionSince070(EachDirectionSince060):
         self.assertEqual(slave.api().get("/applications/web")["strategy"],
                          {"order": "start-first", "delay": "5ms", "stable": "0s"})
 
-
-class EachDirectionSince080(EachDirectionSince070):
     def test_a_restart_at_a_slave_of_the_other_version_spares_the_last_instance(self):
         self.command_of(self.server_program, "run", "web", "--copies", 2, "--on", "a,n", "--delay", "0s", "--", "./web")
         self.agent = self.add("b", self.plain_program, "--server", self.server).start()
@@ -221,23 +225,21 @@ class EachDirectionSince080(EachDirectionSince070):
         wait_until(lambda: not is_alive(pid), "the program has exited")
 
 
-class ReleasedServerTest(EachDirectionSince080, AgentsTest):
+class ReleasedServerTest(EachDirection, AgentsTest):
     server_program, plain_program = RELEASED, MUSTER
 
 
-class ReleasedPlainAgentTest(EachDirectionSince080, AgentsTest):
+class ReleasedPlainAgentTest(EachDirection, AgentsTest):
     server_program, plain_program = MUSTER, RELEASED
 
 
 class MixedBootstrapTest(EqualServersTest):
-    released = RELEASED
-
     def test_a_current_server_bootstraps_a_grid_with_a_released_one(self):
-        self.b.program = self.released
+        self.b.program = RELEASED
         self.bootstrap(self.a)
 
     def test_a_released_server_bootstraps_a_grid_with_current_ones(self):
-        self.b.program = self.released
+        self.b.program = RELEASED
         self.bootstrap(self.b)
 
 
@@ -290,33 +292,12 @@ class ReleasedCommandsTest(EachCommand, AgentsTest):
     program, agent_program = RELEASED, MUSTER
 
 
-class StrategyWith060Test(AgentsTest):
-    def test_it_is_stored_only_when_all_replicas_can_read_it(self):
-        self.start_pair(RELEASED_0_6, RELEASED_0_6)
-        slave = self.add("b", RELEASED_0_6, "--server", self.server).start()
-        for colour in ("red", "green"):
-            self.command_of(RELEASED_0_6, "run", "web", "--on", "n", "--start-first", "--", "./web", colour)
-        for upgraded, delay, copy in ((self.server, "1s", "web-1"), (slave, "5ms", "web-1b")):
-            self.install(upgraded, MUSTER)
-            upgraded.reload()
-            wait_equal(lambda: [one["state"] for one in self.server.api().get("/replicas")], ["active"] * 2)
-            text = self.command_of(MUSTER, "run", "web", "--keep", "--delay", "5ms", "--env", f"V={delay}")
-            self.assertEqual("is not stored" in text, upgraded is self.server)
-            for _ in range(2):
-                self.command_of(RELEASED_0_6, "app", "rollback", "web")
-            self.assertEqual([one["id"] for one in slave.api().get("/servers")], [copy])
-            self.assertEqual(self.server.api().get("/applications/web")["strategy"],
-                             {"order": "start-first", "delay": delay, "stable": "0s"})
-
-
 class RollingUpgradeTest(AgentsTest):
-    released = RELEASED
-
     def setUp(self):
         super().setUp()
-        self.start_pair(self.released, self.released)
+        self.start_pair(RELEASED, RELEASED)
         self.target = self.enterContext(Web())
-        self.command_of(self.released, "run", "web", "--copies", 2, "--check", "/health", "--", "./web")
+        self.command_of(RELEASED, "run", "web", "--copies", 2, "--check", "/health", "--", "./web")
         for agent in self.grid.agents:
             agent.consul.register("renewed", Name="db", Tags=["v1"], TaggedAddresses=TAGGED, Check=ttl())
             agent.consul.put("check/warn/service:renewed")
@@ -367,284 +348,102 @@ class RollingUpgradeTest(AgentsTest):
         self.check_upgrade((self.server, self.agent), kill_and_start)
 
 
-class ServerOf070Test(EachDirectionSince070, AgentsTest):
-    server_program, plain_program = RELEASED_0_7, MUSTER
+class CallersTest(AgentsTest):
+    """Two servers with an arbiter and the plain agent `n` start with the released version. At `n`, a caller looks a
+    program up over HTTP and DNS for each call."""
 
+    def setUp(self):
+        etcd = self.enterContext(Etcd())
+        super().setUp()
+        self.grid.properties.update(PATIENT)
+        self.replicas = [self.add(name, RELEASED, "--server", "--etcd", etcd.endpoints[0]) for name in "ab"]
+        for server in self.replicas:
+            server.servers = self.replicas
+            server.start(wait=False)
+        self.server = self.wait_master(*self.replicas)
+        wait_until(lambda: self.server.token, "the master has written the token")
+        self.agent = self.add("n", RELEASED, *self.replicas).start()
+        self.command_of(RELEASED, "run", "web", "--on", "n", "--", "./web")
+        self.wait_health({"n/web-1": "passing"}, "web")
+        self.resolver = self.enterContext(socket.socket(socket.AF_INET, socket.SOCK_DGRAM))
+        self.resolver.settimeout(WAIT_MAX_S)
+        self.answers = []
 
-class PlainAgentOf070Test(EachDirectionSince070, AgentsTest):
-    server_program, plain_program = MUSTER, RELEASED_0_7
+    def wait_master(self, *servers):
+        """Waits until one of these servers is the master, and the others could take over. Returns the master."""
+        def find():
+            rows = {row["name"]: row for row in servers[0].api().get("/replicas")}
+            [master] = [server for server in servers if rows[server.name]["role"] == "master"]
+            rows = {row["name"]: (row["state"], row["takeover"]) for row in master.api().get("/replicas")}
+            return all(rows[server.name] == ("active", "in_sync") for server in servers) and master
+        return wait_until(find, "the servers are in sync")
 
+    def call(self):
+        self.resolver.sendto(DNS_QUERY, ("127.0.0.1", self.agent.dns_port))
+        self.assertEqual(answer_count(self.resolver.recv(4096)), 1)
+        [entry] = self.agent.consul.get("health/service/web?passing")
+        self.answers.append(ask(entry["Service"]["Port"])["pid"])
 
-class MixedBootstrapWith070Test(MixedBootstrapTest):
-    released = RELEASED_0_7
+    def wait_calls(self):
+        count = len(self.answers) + 20
+        wait_until(lambda: len(self.answers) >= count, "further calls are answered")
 
+    def settle(self):
+        """Returns the master."""
+        master = self.wait_master(*self.replicas)
+        for server in self.replicas:
+            wait_equal(lambda: [node["state"] for node in server.api().get("/nodes")], ["up"] * 3)
+        self.wait_health({"n/web-1": "passing"}, "web")
+        wait_same_digest(*(server.data / "registry" for server in self.replicas))
+        self.wait_calls()
+        return master
 
-class CurrentCommandsWith070Test(CurrentCommandsTest):
-    agent_program = RELEASED_0_7
+    def upgrade(self, agent):
+        self.install(agent, MUSTER)
+        agent.reload()
+        self.settle()
 
+    def upgrade_plain_agent(self):
+        self.upgrade(self.agent)
 
-class CommandsOf070Test(ReleasedCommandsTest):
-    program = RELEASED_0_7
+    def upgrade_servers_with_a_failover_in_each_direction(self):
+        first_master = self.settle()
+        [first_slave] = [server for server in self.replicas if server is not first_master]
+        self.upgrade(first_slave)
+        for master, slave in ((first_master, first_slave), (first_slave, first_master)):
+            self.assertIs(self.settle(), master)
+            master.kill()
+            self.wait_master(slave)
+            self.wait_calls()
+            master.start()
+        self.settle()
+        self.upgrade(first_master)
 
+    def assert_no_call_fails(self, *steps):
+        with repeating(self.call):
+            for step in steps:
+                step()
+        self.assertEqual(list(set(self.answers)), self.starts())
 
-class RollingUpgradeFrom070Test(RollingUpgradeTest):
-    released = RELEASED_0_7
+    def test_no_call_fails_during_a_rolling_upgrade_with_failovers_if_the_plain_agent_is_upgraded_last(self):
+        self.assert_no_call_fails(self.upgrade_servers_with_a_failover_in_each_direction, self.upgrade_plain_agent)
 
-
-class EachDirectionWith060(EachDirectionSince060):
-    def test_events_name_the_log_that_needs_an_upgrade(self):
-        self.agent = self.add("b", self.plain_program, "--server", self.server).start()
-        wait_until(lambda: "log of replica 'b' cannot be read" in self.command_of(MUSTER, "events"), "it warns")
-        self.assertIn("add_token", self.command_of(MUSTER, "events"))
-
-
-class ServerOf060Test(EachDirectionWith060, AgentsTest):
-    server_program, plain_program = RELEASED_0_6, MUSTER
-
-
-class PlainAgentOf060Test(EachDirectionWith060, AgentsTest):
-    server_program, plain_program = MUSTER, RELEASED_0_6
-
-
-class CurrentCommandsWith060Test(CurrentCommandsTest):
-    agent_program = RELEASED_0_6
-
-
-class CommandsOf060Test(ReleasedCommandsTest):
-    program = RELEASED_0_6
-
-
-class RollingUpgradeFrom060Test(RollingUpgradeTest):
-    released = RELEASED_0_6
-
-
-class EachDirectionWith050(EachDirectionSince050):
-    def test_a_program_with_named_ports_is_placed_on_the_new_machines_if_the_master_is_new(self):
-        is_new = self.server_program == MUSTER
-        self.command_of(MUSTER, "run", "web", "--copies", "2", "--", "./web", "{port}", "{port.a}",
-                        status=int(not is_new))
-        self.assertEqual([server["node"] for server in self.server.api().get("/servers")], ["a", "a"] if is_new else [])
-
-    def test_named_ports_reach_no_old_machine_and_an_old_agent_lists_the_default_port(self):
-        text = self.command_of(MUSTER, "run", "web", "--on", "n", "--", "./web", "{port.http}", status=1)
-        self.assertRegex(text, "too old for (a|a server's|the server's) named port|Ports: no such property")
-        self.assertEqual(self.starts(), [])
-        new, old = (self.server, self.agent) if self.server_program == MUSTER else (self.agent, self.server)
-        new.consul.register("w", Port=0, Ports=[{"Name": "a", "Port": 1}, {"Name": "b", "Port": 2, "Default": True}])
-        wait_equal(lambda: self.ports(agent=old), [2])
-
-
-class ServerOf050Test(EachDirectionWith050, AgentsTest):
-    server_program, plain_program = RELEASED_0_5, MUSTER
-
-
-class PlainAgentOf050Test(EachDirectionWith050, AgentsTest):
-    server_program, plain_program = MUSTER, RELEASED_0_5
-
-
-class CurrentCommandsWith050Test(CurrentCommandsTest):
-    agent_program = RELEASED_0_5
-
-
-class CommandsOf050Test(ReleasedCommandsTest):
-    program = RELEASED_0_5
-
-
-class RollingUpgradeFrom050Test(RollingUpgradeTest):
-    released = RELEASED_0_5
-
-
-class RevocationWith040Test(AgentsTest):
-    def test_the_command_names_the_machines_that_are_too_old_to_obey(self):
-        self.start_pair(MUSTER, RELEASED_0_4)
-        self.add("b", RELEASED_0_4, "--server", self.server).start()
-        self.assertRegex(self.server.muster("nodes", "revoke", "lost"), "too old to enforce.*replica 'b'.*node 'n'")
-        for daemon in ("replica 'b'", "node 'n'"):
-            wait_until(lambda: f"{daemon} is too old to refuse" in self.server.muster("status"), "it is a problem")
-
-    def test_a_released_master_does_not_pretend_to_revoke(self):
-        self.start_pair(RELEASED_0_4, MUSTER)
-        slave = self.add("b", MUSTER, "--server", self.server).start()
-        for agent in (self.server, self.agent, slave):
-            self.assertIn("too old", agent.muster("nodes", "revoke", "n", token=self.server.token, status=1))
-
-    def test_a_released_certificate_runs_programs_until_it_is_revoked(self):
-        self.server = self.add("a", MUSTER, "--server").start()
-        self.agent = self.add("n", MUSTER, self.server)
-        folder = Path(self.grid.directory, "ca-n")
-        shutil.rmtree(folder)
-        made = run(RELEASED_0_4, "tls", "certificate", "n", "--ca", folder.with_name("ca"), "--out", folder)
-        self.assertEqual(made.returncode, 0, made.stderr)
-        self.agent.start()
-        self.command_of(MUSTER, "run", "web", "--on", "n", "--", "./web")
-        self.assertIn("web: web-1", self.server.muster("nodes", "revoke", "n"))
-        self.agent.wait_log("event=own_certificate_revoked")
-
-
-class UpdateWith040Test(AgentsTest):
-    def run_web(self, argument, *options, status=0):
-        return self.command_of(MUSTER, "run", "web", "--delay", "0s", *options, "--", "./web", argument, status=status)
-
-    def versions(self):
-        return len(self.server.api().get("/applications/web/versions"))
-
-    def test_versions_are_kept_once_the_last_replica_is_upgraded(self):
-        self.start_pair(MUSTER, RELEASED_0_4)
-        slave = self.add("b", RELEASED_0_4, "--server", self.server).start()
-        for colour in ("red", "blue"):
-            self.run_web(colour)
-        self.assertIn("upgrade replica 'b'", self.run_web("green", "--stable", "1s", status=1))
-        self.assertEqual((self.versions(), slave.api().get("/applications/web")["revision"]), (1, 2))
-        self.install(slave, MUSTER)
-        slave.reload()
-        wait_equal(lambda: [(row["version"], row["state"]) for row in self.server.api().get("/replicas")],
-                   [(version_of(MUSTER), "active")] * 2)
-        self.run_web("green", "--stable", "100ms")
-        self.assertEqual(self.versions(), 2)
-        self.command_of(MUSTER, "app", "rollback", "web", "--delay", "0s")
-        self.assertEqual([copy["arguments"] for copy in self.copies(1).values()], [["blue"]])
-
-    def test_a_released_node_gets_no_program_with_a_file_of_variables(self):
-        self.start_pair(MUSTER, RELEASED_0_4)
-        (self.folder / "env").touch()
-        self.assertIn("too old", self.run_web("red", "--on", "n", "--env-file", "env", status=1))
-        printed = self.command_of(MUSTER, "run", "web", "--on", "a", "--env-file", "env", "--print", "--", "./web")
-        (self.folder / "web.xml").write_text(printed.replace('node name="a"', 'node name="n"'))
-        self.assertIn("too old", self.command_of(MUSTER, "app", "sync", "web.xml", status=1))
-        plain, self.agent = self.agent, self.server
-        plain.stop()
-        self.assertIn("too old", self.command_of(MUSTER, "app", "sync", "web.xml", status=1))
-        self.server.stop()
-        self.server.start()
-        self.command_of(MUSTER, "app", "sync", "web.xml")
-        plain.start()
-        wait_until(lambda: "too old for the environment file" in self.server.muster("status"), "it is a problem")
-        self.assertEqual(self.starts(), [])
-
-    def test_the_output_of_an_adopted_program_is_still_shown(self):
-        self.start_pair(RELEASED_0_4, RELEASED_0_4)
-        self.run_web("say=hello", "--on", "n")
-        self.install(self.agent, MUSTER)
-        self.agent.reload()
-        wait_equal(lambda: self.command_of(MUSTER, "logs", "web"), "hello\n")
-        self.command_of(MUSTER, "servers", "restart", "web-1", "--delay", "0s")
-        self.assertRegex(self.command_of(MUSTER, "logs", "web", "-t"), "Z hello")
+    def test_no_call_fails_during_a_rolling_upgrade_with_failovers_if_the_plain_agent_is_upgraded_first(self):
+        self.assert_no_call_fails(self.upgrade_plain_agent, self.upgrade_servers_with_a_failover_in_each_direction)
 
 
 class DowngradeTest(AgentsTest):
-    released = RELEASED
-
     def test_the_release_runs_on_the_current_data_without_a_conversion(self):
         self.start_pair(MUSTER, MUSTER)
         self.command_of(MUSTER, "run", "web", "--copies", 2, "--stable", "100ms", "--", "./web", "red")
-        self.command_of(self.released, "db", "check", self.server.data / "registry")
+        self.command_of(RELEASED, "db", "check", self.server.data / "registry")
         for agent in (self.agent, self.server):
             self.assertEqual(agent.stop(), 0)
-            self.install(agent, self.released)
+            self.install(agent, RELEASED)
             agent.start()
             self.assertNotRegex(agent.log(), "state_file_unusable|grid_forgotten")
         wait_equal(lambda: [copy["arguments"] for copy in self.copies(2).values()], [["red"]] * 2)
         self.assertEqual(self.server.api().get("/applications/web")["strategy"]["stable"], "100ms")
-
-
-class DowngradeTo070Test(DowngradeTest):
-    released = RELEASED_0_7
-
-
-class DowngradeTo060Test(AgentsTest):
-    def test_the_guides_steps_do_not_leave_programs_stopped_if_the_release_cannot_read_the_database(self):
-        self.start_pair(MUSTER, MUSTER)
-        slave = self.add("b", MUSTER, "--server", self.server).start()
-        self.server.servers = slave.servers = self.agent.servers = [self.server, slave]
-        self.command_of(MUSTER, "run", "web", "--copies", 3, "--check", "/health", "--stable", "100ms", "--", "./web",
-                        "red")
-        self.command_of(MUSTER, "nodes", "revoke", "stolen")
-        database = self.server.data / "registry"
-        self.assertIn("format 2", self.command_of(RELEASED_0_6, "db", "check", database, status=1))
-        self.command_of(MUSTER, "db", "export", database, "grid.json")
-        self.command_of(RELEASED_0_6, "db", "import", "grid.json", "registry.new")
-
-        for agent in (slave, self.server):
-            self.assertEqual(agent.stop(), 0)
-            self.install(agent, RELEASED_0_6)
-            (agent.data / "registry").rename(agent.data / "registry.old")
-        (self.folder / "registry.new").rename(database)
-        shutil.copy2(self.server.data / "registry.old/revocations", database)
-        self.server.start(wait=False)
-        slave.start()
-        self.assertEqual(self.agent.stop(), 0)
-        self.install(self.agent, RELEASED_0_6)
-        self.agent.start()
-        self.assertEqual([copy["arguments"] for copy in self.copies(3).values()], [["red"]] * 3)
-        self.assertIn("3 of 3 passing", self.command_of(RELEASED_0_6, "run", "web", "--keep", "--", "./web", "blue"))
-        self.assertEqual([one["name"] for one in slave.api(self.server.token).get("/revocations")], ["stolen"])
-
-
-class GoingBackTo040Test(AgentsTest):
-    def test_a_reload_into_the_release_is_refused_but_a_restart_goes_back(self):
-        self.start_pair(MUSTER, MUSTER)
-        self.agent.consul.register("w")
-        for agent in (self.agent, self.server):
-            self.install(agent, RELEASED_0_4)
-            agent.signal(signal.SIGUSR2)
-            agent.wait_log(f"muster {version_of(RELEASED_0_4)}, which cannot read the state files")
-            self.assertEqual(agent.stop(), 0)
-            agent.start()
-            self.wait_health({"n/w": "passing"}, "web")
-
-
-class PromotionWith040Test(AgentsTest):
-    def test_a_promotion_without_force_does_not_stop_the_program_of_a_released_node(self):
-        self.start_pair(MUSTER, RELEASED_0_4)
-        slave = self.add("b", MUSTER, "--server", self.server).start()
-        self.agent.wait_log("event=session_opened replica=b")
-        slave.stop()
-        self.command_of(MUSTER, "run", "late", "--on", "n", "--check", "none", "--", "/usr/bin/tail", "-f",
-                        f"--pid={os.getpid()}", "/dev/null")
-        self.server.kill()
-        slave.start(wait=False).wait_log("event=no_master")
-        refusal = slave.muster("replicas", "promote", "b", token=self.server.token, status=1)
-        self.assertRegex(refusal, "server 'late-1', which node 'n' runs; .* --force")
-
-
-class ServerOf040Test(EachDirection, AgentsTest):
-    server_program, plain_program = RELEASED_0_4, MUSTER
-
-
-class PlainAgentOf040Test(EachDirection, AgentsTest):
-    server_program, plain_program = MUSTER, RELEASED_0_4
-
-
-class CurrentCommandsWith040Test(CurrentCommandsTest):
-    agent_program = RELEASED_0_4
-
-
-class CommandsOf040Test(ReleasedCommandsTest):
-    program = RELEASED_0_4
-
-
-class RollingUpgradeFrom040Test(RollingUpgradeTest):
-    released = RELEASED_0_4
-
-
-class ServerOf030Test(EachDirection, AgentsTest):
-    server_program, plain_program = RELEASED_0_3, MUSTER
-
-
-class PlainAgentOf030Test(EachDirection, AgentsTest):
-    server_program, plain_program = MUSTER, RELEASED_0_3
-
-
-class CurrentCommandsWith030Test(CurrentCommandsTest):
-    agent_program = RELEASED_0_3
-
-
-class CommandsOf030Test(ReleasedCommandsTest):
-    program = RELEASED_0_3
-
-
-class RollingUpgradeFrom030Test(RollingUpgradeTest):
-    released = RELEASED_0_3
 
 
 if __name__ == "__main__":

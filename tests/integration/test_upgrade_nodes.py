@@ -7,18 +7,15 @@ from pathlib import Path
 from support.api import Api
 from support.commands import run
 from support.descriptors import GATE, application, server
-from support.grid import MUSTER, wait_until
+from support.grid import MUSTER
 from support.node_test import State
 from support.operator_test import OperatorTest
 from support.services import wait_equal
 from test_rolling import ROLLING, server_xml
-from test_upgrade import (RELEASED, RELEASED_0_2, RELEASED_0_3, RELEASED_0_4, RELEASED_0_5, RELEASED_0_6, RELEASED_0_7,
-                          version_of)
+from test_upgrade import RELEASED, version_of
 
 
-class EachMixedGrid:
-    """The tests that hold for every release. `released` is its program."""
-
+class MixedGridTest(OperatorTest):
     def start_mixed(self, registry_program, node_program, slave_program=None):
         self.master = self.grid.add("Master")
         self.master.program = registry_program
@@ -57,17 +54,17 @@ class EachMixedGrid:
         self.wait_new_process("a", pid)
 
     def test_a_released_node_serves_a_current_registry(self):
-        self.start_mixed(MUSTER, self.released)
+        self.start_mixed(MUSTER, RELEASED)
         self.check_life_of_a_server()
         self.check_drain()
 
     def test_a_current_node_serves_a_released_registry(self):
-        self.start_mixed(self.released, MUSTER)
+        self.start_mixed(RELEASED, MUSTER)
         self.check_life_of_a_server()
         self.check_drain()
 
     def test_a_released_node_restarts_a_server_for_its_properties_only_if_the_operation_says_so(self):
-        self.start_mixed(MUSTER, self.released)
+        self.start_mixed(MUSTER, RELEASED)
         self.deploy(server("a", activation="always"))
         pid = self.wait_new_process("a")
         self.admin.syncApplicationWithoutRestart(application(node1=[server("a", {"A": "1"}, activation="always")]))
@@ -98,14 +95,14 @@ class EachMixedGrid:
         self.wait_problems(replica="slave1")
 
     def test_a_current_master_rolls_an_update_and_takes_a_bad_one_back_among_released_programs(self):
-        self.check_rollouts(MUSTER, self.released)
+        self.check_rollouts(MUSTER, RELEASED)
 
     def test_a_released_master_rolls_an_update_and_takes_a_bad_one_back_among_current_programs(self):
-        self.check_rollouts(self.released, MUSTER)
+        self.check_rollouts(RELEASED, MUSTER)
 
     def replace_the_master_during_a_rollout(self, master_program, slave_program):
         """The new process of the server `b` waits at its gate."""
-        self.start_mixed(master_program, self.released, slave_program)
+        self.start_mixed(master_program, RELEASED, slave_program)
         self.muster("app", "sync", self.file("1"), "--wait")
         self.in_background("app", "sync", self.file("2", b={"Test.StartGate": GATE}), *ROLLING)
         self.wait_state("b", State.Activating)
@@ -116,15 +113,15 @@ class EachMixedGrid:
 
     def test_the_servers_of_a_released_node_keep_running_when_it_reloads_into_the_current_program(self):
         installed = Path(self.grid.directory, "muster")
-        installed.symlink_to(self.released)
-        self.start_mixed(self.released, installed)
+        installed.symlink_to(RELEASED)
+        self.start_mixed(RELEASED, installed)
         self.deploy(server("a", activation="always"))
         pid = self.wait_new_process("a")
         self.wait_registered("a")
         self.master.stop()
         self.master.program = MUSTER
         self.node.wait_up(self.master.start())
-        self.assertEqual(self.column("version", "nodes", "list"), [version_of(self.released)])
+        self.assertEqual(self.column("version", "nodes", "list"), [version_of(RELEASED)])
 
         installed.unlink()
         installed.symlink_to(MUSTER)
@@ -139,7 +136,7 @@ class EachMixedGrid:
         self.wait_new_process("a", pid)
 
     def test_a_current_node_adopts_the_servers_of_a_released_node_that_was_killed(self):
-        self.start_mixed(MUSTER, self.released)
+        self.start_mixed(MUSTER, RELEASED)
         self.deploy(server("a", activation="always"))
         pid = self.wait_new_process("a")
         self.wait_registered("a")
@@ -149,23 +146,19 @@ class EachMixedGrid:
         self.assertEqual((self.ask("a.Hello"), self.admin.getServerPid("a")), ("a", pid))
 
     def test_a_node_of_either_version_opens_the_directory_of_the_other_without_a_master(self):
-        self.start_mixed(self.released, self.released)
+        self.start_mixed(RELEASED, RELEASED)
         slave = self.grid.add("slave1").start()
         self.deploy(server("a"), server("off"))
         self.admin.enableServer("off", False)
         precious = self.node.server_directory("a") / "data/precious"
         precious.touch()
         self.master.stop()
-        for program in (MUSTER, self.released):
+        for program in (MUSTER, RELEASED):
             self.assertEqual(self.node.stop(), 0)
             self.start_node(program)
             self.assertEqual(self.ask("a.Hello", slave), "a")
             self.assertFalse(self.admin.isServerEnabled("off"))
             self.assertTrue(precious.exists())
-
-
-class MixedGridTest(EachMixedGrid, OperatorTest):
-    released = RELEASED
 
     def check_that_a_rollout_outlasts_its_master(self, master_program, slave_program):
         self.replace_the_master_during_a_rollout(master_program, slave_program)
@@ -175,43 +168,10 @@ class MixedGridTest(EachMixedGrid, OperatorTest):
         self.assertEqual(self.versions(), ["2", "2"])
 
     def test_a_current_slave_replaces_a_released_master_and_finishes_its_rollout(self):
-        self.check_that_a_rollout_outlasts_its_master(self.released, MUSTER)
+        self.check_that_a_rollout_outlasts_its_master(RELEASED, MUSTER)
 
     def test_a_released_slave_replaces_a_current_master_and_finishes_its_rollout(self):
-        self.check_that_a_rollout_outlasts_its_master(MUSTER, self.released)
-
-
-class MixedGridWith070Test(MixedGridTest):
-    released = RELEASED_0_7
-
-
-class MixedGridWith060Test(MixedGridTest):
-    released = RELEASED_0_6
-
-
-class MixedGridWith050Test(EachMixedGrid, OperatorTest):
-    released = RELEASED_0_5
-
-    def test_a_current_slave_replaces_a_released_master_and_resumes_its_rollout(self):
-        self.replace_the_master_during_a_rollout(self.released, MUSTER)
-        wait_until(lambda: "rollout_interrupted app" in self.problems(), "the new master knows the rollout")
-        self.grid.open_gate("b")
-        self.wait_state("b", State.Active)
-        self.muster("app", "resume", "app")
-        self.assertEqual(self.versions(), ["2", "2"])
-        self.assertNotIn("rollout_interrupted app", self.problems())
-
-
-class MixedGridWith040Test(MixedGridWith050Test):
-    released = RELEASED_0_4
-
-
-class MixedGridWith030Test(MixedGridWith050Test):
-    released = RELEASED_0_3
-
-
-class MixedGridWith020Test(MixedGridWith050Test):
-    released = RELEASED_0_2
+        self.check_that_a_rollout_outlasts_its_master(MUSTER, RELEASED)
 
 
 if __name__ == "__main__":

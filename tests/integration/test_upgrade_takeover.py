@@ -1,20 +1,21 @@
 """Replicas with an arbiter, of which some run the released version."""
 
+import signal
 import unittest
+from pathlib import Path
 
 from support import objects
 from support.descriptors import application, server
 from support.grid import MUSTER, wait_until
 from support.takeover import PATIENT, TakeoverTest
-from test_upgrade import RELEASED, RELEASED_0_2, RELEASED_0_3, RELEASED_0_4, RELEASED_0_5, RELEASED_0_6, RELEASED_0_7
+from test_local_locator import repeating
+from test_upgrade import RELEASED, wait_same_digest
 
 
 class MixedReplicasTest(TakeoverTest):
-    released = RELEASED
-
     def test_a_rolling_upgrade_under_load_loses_no_change(self):
         for replica in self.add_replicas(PATIENT):
-            replica.program = self.released
+            replica.program = RELEASED
         master, *slaves = self.start_all()
         self.start_load()
         for replica in (*slaves, master):
@@ -26,7 +27,7 @@ class MixedReplicasTest(TakeoverTest):
 
     def test_each_version_takes_over_from_a_killed_master_of_the_other_and_loses_no_change(self):
         old, _ = self.add_replicas(PATIENT, ("old", "new"))
-        old.program = self.released
+        old.program = RELEASED
         master, slave = self.start_all()
         self.start_load()
         for _ in range(2):
@@ -37,9 +38,75 @@ class MixedReplicasTest(TakeoverTest):
             master, slave = self.start_all()
 
 
-class ReleasedMembersTest(TakeoverTest):
-    released = RELEASED
+class CallersTest(TakeoverTest):
+    """Two replicas and a node start with the released version. A client locates a server for each call."""
 
+    def setUp(self):
+        super().setUp()
+        for replica in self.add_replicas(PATIENT, "ab"):
+            replica.program = RELEASED
+        self.start_all()
+        self.installed = Path(self.grid.directory, "muster")
+        self.installed.symlink_to(RELEASED)
+        self.node = self.grid.add_node("node1")
+        self.node.command = [self.installed, "node"]
+        self.node.start()
+        self.deploy(server("s", activation="always"))
+        self.pid = self.wait_new_process("s")
+        self.answers = []
+
+    def call(self):
+        self.answers.append(self.ask("s.Hello"))
+
+    def wait_calls(self):
+        count = len(self.answers) + 20
+        wait_until(lambda: len(self.answers) >= count, "further calls are answered")
+
+    def recover(self):
+        """Starts the replica that is down. Returns both, the master first."""
+        replicas = self.start_all()
+        self.node.wait_up()
+        wait_same_digest(*(replica.database for replica in replicas))
+        self.wait_calls()
+        return replicas
+
+    def upgrade_replica(self, replica):
+        self.assertEqual(replica.stop(), 0)
+        replica.program = MUSTER
+        self.recover()
+
+    def upgrade_node(self):
+        self.installed.unlink()
+        self.installed.symlink_to(MUSTER)
+        self.node.signal(signal.SIGUSR2)
+        self.node.wait_log("event=server_adopted")
+        self.recover()
+
+    def upgrade_replicas_with_a_failover_in_each_direction(self):
+        first_master, first_slave = self.recover()
+        self.upgrade_replica(first_slave)
+        for master, slave in ((first_master, first_slave), (first_slave, first_master)):
+            self.assertEqual(self.settle(), [master, slave])
+            master.kill()
+            self.assertEqual(self.settle(), [slave])
+            self.wait_calls()
+            self.recover()
+        self.upgrade_replica(first_master)
+
+    def assert_no_call_fails(self, *steps):
+        with repeating(self.call):
+            for step in steps:
+                step()
+        self.assertEqual((set(self.answers), self.admin.getServerPid("s")), ({"s"}, self.pid))
+
+    def test_no_call_fails_during_a_rolling_upgrade_with_failovers_if_the_node_is_upgraded_last(self):
+        self.assert_no_call_fails(self.upgrade_replicas_with_a_failover_in_each_direction, self.upgrade_node)
+
+    def test_no_call_fails_during_a_rolling_upgrade_with_failovers_if_the_node_is_upgraded_first(self):
+        self.assert_no_call_fails(self.upgrade_node, self.upgrade_replicas_with_a_failover_in_each_direction)
+
+
+class ReleasedMembersTest(TakeoverTest):
     def wait_master(self, *replicas):
         wait_until(lambda: set(self.listed()) == {replica.name for replica in replicas}, "just these are in sync")
         master = next(replica for replica in replicas if replica.name == self.listed()[0]).wait_phase("serving")
@@ -50,10 +117,10 @@ class ReleasedMembersTest(TakeoverTest):
         *current, old = self.add_replicas(PATIENT, ("a", "b", "c", "old"))
         for replica in current:
             replica.start(wait=False, **{"Muster.Registry.FoundAlone": 1})
-        old.program = self.released
+        old.program = RELEASED
         old.start(**{name: None for name in self.grid.properties if name.startswith("Muster.")})
         node = self.grid.add_node("node1")
-        node.command = [self.released, "node"]
+        node.command = [RELEASED, "node"]
         node.start()
         master = self.wait_master(*current)
         for end in ("kill", "stop"):
@@ -64,54 +131,6 @@ class ReleasedMembersTest(TakeoverTest):
             self.assertEqual(self.ask(f"{end}.Hello", master), end)
             self.assertIn(end, self.grid.admin(old).getAllApplicationNames())
             self.assertEqual(self.takeover_column(master)["old"], "not_in_sync")
-
-
-class MixedReplicasWith070Test(MixedReplicasTest):
-    released = RELEASED_0_7
-
-
-class ReleasedMembersWith070Test(ReleasedMembersTest):
-    released = RELEASED_0_7
-
-
-class MixedReplicasWith060Test(MixedReplicasTest):
-    released = RELEASED_0_6
-
-
-class ReleasedMembersWith060Test(ReleasedMembersTest):
-    released = RELEASED_0_6
-
-
-class MixedReplicasWith050Test(MixedReplicasTest):
-    released = RELEASED_0_5
-
-
-class ReleasedMembersWith050Test(ReleasedMembersTest):
-    released = RELEASED_0_5
-
-
-class MixedReplicasWith040Test(MixedReplicasTest):
-    released = RELEASED_0_4
-
-
-class ReleasedMembersWith040Test(ReleasedMembersTest):
-    released = RELEASED_0_4
-
-
-class MixedReplicasWith030Test(MixedReplicasTest):
-    released = RELEASED_0_3
-
-
-class ReleasedMembersWith030Test(ReleasedMembersTest):
-    released = RELEASED_0_3
-
-
-class MixedReplicasWith020Test(MixedReplicasTest):
-    released = RELEASED_0_2
-
-
-class ReleasedMembersWith020Test(ReleasedMembersTest):
-    released = RELEASED_0_2
 
 
 if __name__ == "__main__":

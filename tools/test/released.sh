@@ -1,31 +1,21 @@
-# Builds the programs of earlier releases, for the upgrade tests. ./dev sources this file.
+# Builds the programs of the latest release, for the upgrade tests. ./dev sources this file.
 
 latest_release=1922d36d0f7c401a34a0b24f57e56d394eb8679a # 0.9.0
 
-# Sets a variable to the path of each released program, unless the variable is already set.
+# Sets MUSTER_RELEASED to the path of the release's muster, unless it is already set. The release's test_member is in the
+# same folder. All checkouts share the built programs. They need the libraries of the system that they were built on, so
+# the folder's name has that system's release.
 need_released_programs() {
-  need_released MUSTER_RELEASED "$latest_release"
-  need_released MUSTER_RELEASED_0_7 21d5f1ba2c7df36238e3766424df9c29e0bfed44
-  need_released MUSTER_RELEASED_0_6 eb94787a4bdc6c6c5292aac5ad773984ca54baac
-  need_released MUSTER_RELEASED_0_5 29b88128b12419959cfe3d02652dd4c0ff2e5e7b
-  need_released MUSTER_RELEASED_0_4 425a622b23d6c96bcc3601ae703f208665b3aae9
-  need_released MUSTER_RELEASED_0_3 cec069195ec0e95dfb5959ff7aec473a28f9015f
-  need_released MUSTER_RELEASED_0_2 7b8802652aeaa3a4b1b9a1751cddeff17fe4ec8c
-}
-
-# All checkouts share the built programs. A program needs the libraries of the system that it was built on, so the
-# folder's name has that system's release.
-need_released() { # need_released VARIABLE COMMIT
-  [ -z "${!1:-}" ] || return 0
+  [ -z "${MUSTER_RELEASED:-}" ] || return 0
   local system folder lock
   system=$(sed -nE 's/^VERSION_CODENAME=//p' /etc/os-release)
-  folder=${XDG_CACHE_HOME:-$HOME/.cache}/muster/released/${2:0:12}-$system
+  folder=${XDG_CACHE_HOME:-$HOME/.cache}/muster/released/${latest_release:0:12}-$system
   mkdir -p "$folder"
   exec {lock}<"$folder"
   flock "$lock" # another checkout may be building it
-  [ -e "$folder/built" ] || build_released "$2" "$folder"
+  [[ -e $folder/built && -e $folder/build/release/bin/test_member ]] || build_released "$latest_release" "$folder"
   exec {lock}<&-
-  export "$1=$folder/build/release/bin/muster"
+  export MUSTER_RELEASED=$folder/build/release/bin/muster
 }
 
 # A shallow clone fetches the commit.
@@ -36,18 +26,23 @@ extract_released() { # extract_released COMMIT FOLDER
   git archive "$1" | tar -x -C "$2"
 }
 
-# The program's speed does not matter, so it is not optimised. Debian's own clang builds it, because the releases were
+# The programs' speed does not matter, so they are not optimised. Debian's own clang builds them, because the release was
 # written for that. An interrupted build goes on where it was, because the extracted files have the time of their commit.
 build_released() { # build_released COMMIT FOLDER
-  local commit=$1 folder=$2 programs=(muster)
+  local commit=$1 folder=$2
   extract_released "$commit" "$folder"
   setup released
-  # test_systemd.py makes the release's package, which has manual pages from 0.4.0 on.
-  [ ! -e "$folder/apps/write_man_pages.cpp" ] || programs+=(muster_man_pages)
+  # The release is configured without its tests, so this one program of theirs needs a target.
+  cat >>"$folder/CMakeLists.txt" <<'CMAKE'
+file(GLOB member_sources tests/integration/member/*.cpp)
+add_executable(test_member ${member_sources})
+target_link_libraries(test_member PRIVATE muster_runtime muster_arbiter muster_client)
+CMAKE
   run_logged "Configuring the release ${commit:0:8}" build/log/configure-released.log \
     env -C "$folder" cmake --preset release -DMUSTER_TESTS=OFF -DCMAKE_CXX_COMPILER=clang++ -DCMAKE_CXX_FLAGS_RELEASE=-O0
   # Its objects are never needed again, and would push today's out of the compiler cache.
+  # test_systemd.py makes the release's package, which needs the manual pages.
   CCACHE_DISABLE=1 run_logged "Building the release ${commit:0:8}" build/log/build-released.log \
-    run_ninja "$folder/build/release" "${programs[@]}"
+    run_ninja "$folder/build/release" muster muster_man_pages test_member
   touch "$folder/built"
 }

@@ -9,6 +9,7 @@ from support.bad_network import BadNetwork
 from support.grid import wait_until
 from support.receptionists import Cluster, Node
 
+MEMBER = os.path.join(os.environ["MUSTER_CLIENTS"], "test_member")
 # Long timeouts, for tests that must not lose a message. A busy machine must not make a member seem unreachable.
 PATIENT = {"cluster.probe-timeout": "5s", "cluster.suspicion-time": "10s", "cluster.drain-timeout": "8s"}
 
@@ -22,7 +23,7 @@ class Member(Node):
 
     def __init__(self, cluster: Cluster, name: str) -> None:
         super().__init__(cluster, name)
-        self.program = os.path.join(os.environ["MUSTER_CLIENTS"], "test_member")
+        self.program = MEMBER
         self.subcommand = []
         self.outcomes: Counter[str] = Counter()
         cluster.nodes.append(self)

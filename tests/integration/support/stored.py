@@ -99,10 +99,3 @@ def restore_directory(node: Node, release: str) -> Node:
     """Fills the node's data directory with the stored one."""
     restore_folder(node.data, release, node.name)
     return node
-
-
-def read_messages(path: Path) -> dict[str, bytes]:
-    """Reads a file in the format of tests/golden: each `[name]` is followed by its bytes in hexadecimal."""
-    text = " ".join(line.partition("#")[0] for line in path.read_text("ascii").splitlines())
-    sections = (section.split("]") for section in text.split("[")[1:])
-    return {name: bytes.fromhex(digits) for name, digits in sections}
