@@ -32,7 +32,7 @@ if(boost_is_installed)
   find_package(Boost 1.81 QUIET)
 else()
   # Boost's source tree has a folder of headers for each library.
-  foreach(part asio crc endian pfr serialization smart_ptr unordered)
+  foreach(part asio crc endian pfr serialization smart_ptr unordered uuid)
     list(APPEND MUSTER_BOOST_PARTS $<TARGET_NAME_IF_EXISTS:Boost::${part}>)
   endforeach()
 endif()

@@ -195,10 +195,13 @@ class TokenFileTest(NodeTest):
 
 
 class UnexpectedAnswerTest(unittest.TestCase):
-    def run_against(self, body, *words):
+    def run_against(self, body, *words, **versions):
+        self.requests = requests = []
+
         class Handler(http.server.BaseHTTPRequestHandler):
             def do_GET(self):
-                greeting = {"replica": "Master", "version": "99.0.0", "right": "admin"}
+                greeting = {"replica": "Master", "version": "99.0.0", "right": "admin", **versions}
+                requests.append(self.path)
                 self.send_response(200)
                 self.end_headers()
                 self.wfile.write(json.dumps(greeting if self.path == "/api/v1/caller" else body).encode())
@@ -218,6 +221,19 @@ class UnexpectedAnswerTest(unittest.TestCase):
                     result = self.run_against(body, *words)
                     self.assertEqual(result.returncode, 1, result.stderr)
                     self.assertIn("does not have the form that this command expects", result.stderr)
+
+    def test_a_grid_before_0_9_0_is_refused_before_the_first_request(self):
+        for versions, refused in (({"version": "0.8.0"}, "'Master' runs Muster 0.8.0"),
+                                  ({"version": None}, "'Master' runs Muster 0.3.0 or earlier"),
+                                  ({"master": "m", "master_version": "0.7.1"}, "'m' runs Muster 0.7.1")):
+            with self.subTest(refused):
+                result = self.run_against([], "nodes", "list", **versions)
+                self.assertEqual((result.returncode, self.requests), (1, ["/api/v1/caller"]))
+                self.assertIn(f"{refused}; this release needs 0.9.0 or later. Upgrade it to 0.9.0", result.stderr)
+
+    def test_a_master_that_has_not_announced_its_version_yet_is_not_refused(self):
+        result = self.run_against([], "nodes", "list", version="0.9.0", master="m", master_version=None)
+        self.assertEqual(result.returncode, 0, result.stderr)
 
 
 if __name__ == "__main__":

@@ -109,26 +109,17 @@ class Release010Test(EachRelease, OperatorTest):
         self.start_node_without_a_master()
         self.check_servers()
 
-    def test_services_and_rollouts_wait_until_the_absent_slave_is_forgotten(self):
+    def test_the_stored_version_of_an_absent_slave_blocks_neither_a_change_nor_its_return(self):
         self.master.start()
         self.grid.add_node("node1").start()
         file = self.grid.scratch / "app.xml"
         file.write_text(XML)
         self.wait_state("a", State.Inactive)
-        changes = (("services", "register", "web", "--port", "80"), ("app", "sync", file, "loud", "--rolling"))
-        for change in changes:
-            self.assertIn("upgrade replica 'slave1'", self.muster(*change, status=1))
-        self.muster("replicas", "forget", "slave1")
-        for change in changes:
-            self.muster(*change)
+        self.muster("services", "register", "web", "--port", "80")
+        self.muster("app", "sync", file, "loud", "--rolling")
         self.assertEqual(self.ask("a.Hello", property_name="Volume"), "11")
-
-    def test_services_wait_until_the_absent_slave_is_upgraded(self):
-        self.master.start()
-        register = ("services", "register", "web", "--port", "80")
-        self.assertIn("upgrade replica 'slave1'", self.muster(*register, status=1))
         restore(self.grid, self.release, "slave1").start()
-        wait_until(lambda: self.muster(*register), "the master knows the slave's version")
+        objects.wait_active_slaves(self.master, 1)
         self.assertIn("web", self.muster("services", "list", "--replica", "slave1"))
 
 
