@@ -35,6 +35,27 @@ TEST(hanging_files, a_start_that_hangs_fails_at_the_activation_timeout_and_gets_
   EXPECT_EQ(node.outcome(second), "done");
 }
 
+TEST(hanging_files, a_corrected_server_does_not_keep_the_late_start_failure_of_its_former_plan) {
+  for (const bool is_awaited : {false, true}) {
+    test_node node;
+    node.hanging_step = "spawn";
+    node.assign(test_plan(descriptor::activation_mode::always));
+    const auto start = is_awaited ? node.ask(start_server{"s"}) : 0;
+    auto corrected = test_plan();
+    corrected.executable = "corrected";
+    node.assign(corrected);
+
+    node.hanging_step.clear();
+    const auto ticket = std::exchange(node.hung_actions, {}).at(0).ticket;
+    node.core.handle_action_done({"s", ticket, error{errc::not_found, "no such file"}}, node.now);
+    node.turn();
+    EXPECT_EQ(node.reported().condition.fault, server_fault::none);
+    if (!is_awaited) continue;
+    node.register_server();
+    EXPECT_EQ(node.outcome(start), "done");
+  }
+}
+
 TEST(hanging_files, a_slow_installation_and_a_slow_spawn_do_not_extend_the_activation_timeout) {
   test_node node;
   node.hanging_step = "install";

@@ -232,9 +232,14 @@ void server::finish_spawn(const action_done& done) {
   if (done.failure) {
     effects_.log(severity::error, "server_start_failed")
         .with("message", "the node cannot start the server: " + done.failure->message);
-    fail_start({errc::unavailable, done.failure->message});
-    disable_after_failure();
-    record_failure(done.failure->message);
+    if (run_->needs_restart) {
+      // The plan has changed meanwhile, so this failure says nothing about the server. Its callers get a new process.
+      is_start_requested_ |= !start_waiters_.empty();
+    } else {
+      fail_start({errc::unavailable, done.failure->message});
+      disable_after_failure();
+      record_failure(done.failure->message);
+    }
     return become_inactive();
   }
   run_->pid = done.pid;
