@@ -345,7 +345,7 @@ bytes encode(const message& message) {
   std::visit(
       [&](const auto& content) {
         const kind message_kind = kind_of(content);
-        out.u8(is_handshake(message_kind) ? handshake_version : supported_versions.max);
+        out.u8(is_handshake(message_kind) ? handshake_version : supported_versions.min);
         out.u8(static_cast<std::uint8_t>(message_kind));
         out.string(message.from.name);
         out.u64(message.from.incarnation.value());

@@ -11,7 +11,13 @@
 namespace muster::membership {
 
 /// The protocol versions that this build speaks. Each message carries one of them, or `handshake_version`.
-inline constexpr version_range supported_versions{.min = 1, .max = 1};
+/// Version 2 has the same bytes as version 1. It only shows in a handshake that the sender is newer than 0.9.0.
+/// Messages are sent with the lowest version, which every member can read.
+inline constexpr version_range supported_versions{.min = 1, .max = 2};
+
+/// The versions in a `hello` that must get no answer. A node of 0.9.0 with a derived name sends such a `hello` to each
+/// seed, and gives up its join if that is refused.
+inline constexpr version_range probed_versions{.min = 255, .max = 255};
 
 /// The version byte of `hello`, `refused` and `removed_notice`. It is the same in every build, and new fields are only
 /// added at the end of these messages. So two builds can always tell each other that they have no common version.

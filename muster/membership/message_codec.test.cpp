@@ -235,6 +235,14 @@ TEST(message_codec, accepts_extra_bytes_from_a_newer_version_after_a_hello_but_n
   EXPECT_EQ(decode(content).error().code, errc::corrupt);
 }
 
+TEST(message_codec, writes_version_1_and_reads_the_same_bytes_as_version_2) {
+  const bytes written = encode({.from = a_to_b, .body = ping{7}, .news = {}});
+  EXPECT_EQ(written[0], 1);
+  bytes newer = written;
+  newer[0] = 2;
+  EXPECT_EQ(encode(decode(newer).value()), written);
+}
+
 TEST(message_codec, refuses_versions_and_kinds_that_it_does_not_know) {
   bytes content = encode({.from = a_to_b, .body = ping{7}, .news = {}});
   content[0] = supported_versions.max + 1;  // byte 0 is the version, byte 1 the kind

@@ -125,7 +125,7 @@ struct hello {
   introduction sender;
   std::uint64_t root{0};  ///< for `compare`: the hash of the sender's member table
   /// Set if the hello tries to heal a partition, and goes to an unreachable or removed member's last known address, or
-  /// to a seed that was added for a rejoin. Releases before 0.4.0 neither send nor read it.
+  /// to a seed that was added for a rejoin.
   std::optional<membership::search> search{};
   friend bool operator==(const hello&, const hello&) = default;
 };

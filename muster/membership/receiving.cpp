@@ -18,6 +18,7 @@ const claim* farewell_in(const message& message) {
 }  // namespace
 
 void participant::protocol::receive(const message& message) {
+  if (const auto* probe = std::get_if<hello>(&message.body); probe && probe->sender.versions == probed_versions) return;
   const header& from = message.from;      // names the sender, and also the incarnation that the message is for
   const incarnation addressee = from.to;  // 0 means any incarnation
   if (from.name == self_->name && from.incarnation == self_->incarnation) {

@@ -65,11 +65,32 @@ TEST_F(strangers, become_members_only_through_a_hello_with_the_right_cluster_nam
   EXPECT_TRUE(net.at("a").participant->find("stranger"));
 }
 
+TEST_F(strangers, that_speak_only_version_1_are_admitted_and_get_no_other_version) {
+  std::vector<outgoing> sent;
+  net.on_send = [&](const auto&, const outgoing& message) { sent.push_back(message); };
+  introduction previous_release = stranger_introduction();
+  previous_release.versions = {.min = 1, .max = 1};
+  net.inject("a", from_stranger(hello{hello_purpose::join, 5, previous_release, 0}));
+  EXPECT_TRUE(net.at("a").participant->find("stranger"));
+  ASSERT_FALSE(sent.empty());
+  for (const outgoing& message : sent) EXPECT_EQ(message.content.front(), 1);
+}
+
+TEST_F(strangers, that_probe_with_version_255_get_no_answer) {
+  std::vector<outgoing> sent;
+  net.on_send = [&](const auto&, const outgoing& message) { sent.push_back(message); };
+  introduction probe = stranger_introduction();
+  probe.versions = {.min = 255, .max = 255};
+  net.inject("a", from_stranger(hello{hello_purpose::join, 0, probe, 0}));
+  EXPECT_TRUE(sent.empty());
+  EXPECT_FALSE(net.at("a").participant->find("stranger"));
+}
+
 TEST_F(strangers, without_a_common_version_are_refused) {
   std::vector<outgoing> sent;
   net.on_send = [&](const auto&, const outgoing& message) { sent.push_back(message); };
   introduction newer_build = stranger_introduction();
-  newer_build.versions = {.min = 2, .max = 3};
+  newer_build.versions = {.min = 3, .max = 4};
   net.inject("a", from_stranger(hello{hello_purpose::join, 5, newer_build, 0}));
   ASSERT_EQ(sent.size(), 1U);
   EXPECT_EQ(sent[0].destination(), "at-stranger");
@@ -345,12 +366,12 @@ TEST_F(strangers, that_refuse_a_join_for_its_version_are_reported_with_both_rang
   net.start("d", {"stranger"});
   ASSERT_TRUE(net.run_until([&] { return sequence != 0; }, seconds{5}));
   refused answer{sequence, refusal::no_common_version, stranger_introduction()};
-  answer.sender.versions = {.min = 2, .max = 3};
+  answer.sender.versions = {.min = 3, .max = 4};
   net.inject("d", from_stranger(answer, incarnation_of("d")));
   ASSERT_EQ(net.at("d").refusals.size(), 1U);
   EXPECT_EQ(
       net.at("d").refusals[0].message,
-      "the process at at-stranger speaks the membership versions 2 to 3, and this one 1 to 1: upgrade the older one");
+      "the process at at-stranger speaks the membership versions 3 to 4, and this one 1 to 2: upgrade the older one");
 }
 
 TEST_F(strangers, with_oversized_metadata_are_not_admitted) {
