@@ -5,13 +5,6 @@
 #include "muster/cluster/wire/path_messages.hpp"
 
 namespace muster::routing {
-namespace {
-
-/// The address of the node actor, which runs as long as its node is a member. An old build without path routers does
-/// not understand `any_incarnation`, and ends a watch on this address at once. The table detects old builds this way.
-actor_address node_actor_of(const actor_node& node) { return {node, std::string{cluster::node_path}, any_incarnation}; }
-
-}  // namespace
 
 routee_table::routee_table(std::string path, std::string role,
                            std::shared_ptr<const cluster::member_snapshot> initial_members)
@@ -39,7 +32,6 @@ void routee_table::handle_members(const cluster::member_news& update) {
 
   for (const cluster::member& peer : members_->members) {
     if (peer.node == members_->self || !peer.has_role(role_) || !candidates_.try_emplace(peer.node).second) continue;
-    effects_.watches.push_back({node_actor_of(peer.node), /*is_wanted=*/true});
     ask(peer.node);
   }
 }
@@ -47,10 +39,6 @@ void routee_table::handle_members(const cluster::member_news& update) {
 void routee_table::handle_answer(const actor_address& answer) {
   const auto found = candidates_.find(answer.node);
   if (found == candidates_.end()) return;
-  // Accept an answer even from a member that seemed to run an old release without path routers, because such a release
-  // never answers. The sign of an old release is that the watch on its node actor ends at once. But the limit on
-  // watches, here or on the member, can cause that too.
-  if (found->second.stage == query_stage::unsupported) found->second.stage = query_stage::asked;
   if (!is_awaited(answer.node, found->second)) return;
   // Ignore an unchanged answer until the next periodic retry. After each answer, the table watches the member for a
   // change, and asks again when that watch ends. If the member keeps refusing the watch, questions and watches would
@@ -63,22 +51,14 @@ void routee_table::handle_answer(const actor_address& answer) {
 void routee_table::handle_watch_ended(const actor_address& target) {
   const auto found = candidates_.find(target.node);
   if (found == candidates_.end()) return;
-  query_stage& stage = found->second.stage;
-  if (target == node_actor_of(target.node)) {
-    if (stage != query_stage::answered) stage = query_stage::unsupported;
-  } else if (stage == query_stage::answered) {
-    stage = query_stage::asked;
-    ask(target.node);
-  }
+  if (found->second.stage != query_stage::answered) return;
+  found->second.stage = query_stage::asked;
+  ask(target.node);
 }
 
 void routee_table::handle_retry() {
-  // Occasionally query the members that seem to lack support for path routers. A member can give that impression
-  // wrongly, if either node refused the watch and the member's answer was lost.
-  constexpr std::size_t retries_per_unsupported_question = 4;
-  const bool asks_unsupported = ++retry_count_ % retries_per_unsupported_question == 0;
   for (auto& [node, entry] : candidates_) {
-    if (!is_awaited(node, entry) && !(asks_unsupported && entry.stage == query_stage::unsupported)) continue;
+    if (!is_awaited(node, entry)) continue;
     entry.last_answer.reset();
     ask(node);
   }
@@ -107,12 +87,6 @@ bool routee_table::is_settled() const {
   return std::ranges::none_of(candidates_, [&](const auto& entry) { return is_awaited(entry.first, entry.second); });
 }
 
-bool routee_table::wants_retry() const {
-  return !is_settled() || std::ranges::any_of(candidates_, [](const auto& entry) {
-    return entry.second.stage == query_stage::unsupported;
-  });
-}
-
 bool routee_table::is_awaited(const actor_node& node, const candidate& entry) const {
   return (entry.stage == query_stage::presumed || entry.stage == query_stage::asked) &&
          members_->find(node)->is_reachable;
@@ -127,7 +101,6 @@ void routee_table::ask(const actor_node& node) { effects_.questions.push_back({n
 void routee_table::forget(const actor_node& node) {
   const auto entry = candidates_.extract(node);
   if (entry.empty()) return;
-  effects_.watches.push_back({node_actor_of(node), /*is_wanted=*/false});
   if (const auto answer = entry.mapped().last_answer) {
     effects_.watches.push_back({answer_watch_target(node, *answer), /*is_wanted=*/false});
   }

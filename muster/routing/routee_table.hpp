@@ -38,7 +38,7 @@ class routee_table {
   /// Asks again each member that has not answered whether it has an actor at the path. Call it periodically while
   /// `wants_retry` is true.
   void handle_retry();
-  [[nodiscard]] bool wants_retry() const;
+  [[nodiscard]] bool wants_retry() const { return !is_settled(); }
   [[nodiscard]] effects poll_effects() { return std::exchange(effects_, {}); }
 
   /// Returns the routees, sorted by node. The addresses for this node and for members that have not answered yet have
@@ -53,7 +53,6 @@ class routee_table {
     presumed,  ///< the member is assumed to have the actor until it answers
     asked,
     answered,
-    unsupported,  ///< has not answered, and seems to run a build without path routers
   };
   struct candidate {
     query_stage stage{query_stage::asked};
@@ -72,7 +71,6 @@ class routee_table {
   std::string role_;
   std::shared_ptr<const cluster::member_snapshot> members_;
   std::map<actor_node, candidate> candidates_;  // the other members that have the role
-  std::size_t retry_count_{0};
   effects effects_;
 };
 
