@@ -62,13 +62,11 @@ class node_under_test {
     now_ += std::chrono::milliseconds{50};
     core_->handle_frame(frame_from_b(layer, payload), /*authenticated_name=*/"B", now_);
     if (core_->next_deadline() <= now_) core_->handle_tick(now_);
-    // Report every message for a local actor as undelivered, as if that actor had stopped.
-    for (int poll_count = 0; poll_count < 3; ++poll_count) {
-      const auto effects = core_->poll_ready(now_);
-      for (const auto& delivery : effects.deliveries) {
-        core_->actors().handle_undelivered(delivery, cluster::delivery_failure::stopped);
-      }
+    // A link passes on the messages about watches, so try the payload as one of them too.
+    if (layer == cluster::channel::actors) {
+      core_->handle_link_control({"B", muster::node_incarnation{b_incarnation}}, payload, now_);
     }
+    for (int poll_count = 0; poll_count < 3; ++poll_count) (void)core_->poll_ready(now_);
   }
 
   void check() const {

@@ -14,7 +14,6 @@
 #include "muster/cluster/wire/inbound_codecs.hpp"
 #include "muster/cluster/wire/link_greeting.hpp"
 #include "muster/cluster/wire/link_notices.hpp"
-#include "muster/cluster/wire/old_requests.hpp"
 #include "muster/cluster/wire/request_header.hpp"
 #include "muster/gossip/message_codec.hpp"
 #include "muster/links/credit_window.hpp"
@@ -62,7 +61,6 @@ void read_link_content(byte_view content) {
   (void)cluster::decode_link_greeting(content);
   (void)cluster::decode_record(content, sender, {"A", muster::node_incarnation{1}},
                                muster::instant{std::chrono::hours{1}});
-  (void)cluster::asks_named_in(content, *sender);
   (void)cluster::link_notice::decode_late_failure(content);
   (void)muster::links::decode_progress(content);
   muster::byte_reader address{content};

@@ -22,6 +22,7 @@ tell_outcome outcome_of(errc code) noexcept {
   switch (code) {
     case errc::limit_exceeded: return tell_outcome::full;
     case errc::invalid_argument: return tell_outcome::too_large;
+    case errc::incompatible: return tell_outcome::incompatible;
     default: return tell_outcome::unreachable;
   }
 }

@@ -106,8 +106,7 @@ inline constexpr std::string_view ask_path_prefix = "/system/ask/";
 inline constexpr std::string_view unanswered_name = "muster.unanswered";
 /// Why a remote ask gets no answer. On the wire, more fields follow two of the values:
 /// - `refused`: the handler's `errc` (one byte), the error message, and the byte 1 if no handler has seen the request.
-///   Release 0.2.0 ignores all three fields, and 0.3.0 ignores the last.
-/// - `beyond_limit`: an error message, since release 0.8.0.
+/// - `beyond_limit`: an error message.
 enum class unanswered_reason : std::uint8_t { unsendable, beyond_limit, refused };
 
 /// Tells a remote asker that this copy of its `reply_to` will not be answered. `cause` is not sent if the reason is

@@ -88,7 +88,7 @@ struct call {
   static constexpr std::string_view message_name = derived_name<Request, '#', 'c'>::value;
   Request content;
   actor_ref<call_reply<Request>> reply_to;
-  /// The request's start and deadline. They are needed here for nodes of release 0.4.0, which send no `request_record`.
+  /// The request's start and deadline. They apply if the message arrives without its `request_record`.
   request_time time{};
 };
 

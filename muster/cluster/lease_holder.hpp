@@ -52,8 +52,7 @@ struct lease_news {
 };
 
 /// Reports that a lease holder's message was not delivered, because `node` has no actor at the lease holder's path.
-/// Messages between lease holders never become dead letters. On a guest, it means that `node` does not support the
-/// message's type.
+/// Messages between lease holders never become dead letters.
 struct lease_holder_absent {
   static constexpr bool skips_dead_letter = true;
 

@@ -1,4 +1,4 @@
-// What a sender can rely on between nodes that have links, and beside a node that has none.
+// What a sender can rely on between nodes.
 
 #include <future>
 
@@ -261,16 +261,12 @@ TEST_F(linked_nodes, do_not_accept_a_packet_under_the_certificate_of_another_nod
   expect_numbers(receiver, 1);
 }
 
-/// The parameter says whether B has links. In a large cluster the nodes agree on a link only at the first message.
-class first_messages : public linked_nodes, public ::testing::WithParamInterface<bool> {};
-INSTANTIATE_TEST_SUITE_P(to_a_node_with_and_without_links, first_messages, ::testing::Bool());
-
-TEST_P(first_messages, and_a_stop_request_arrive_in_order_although_the_first_offer_is_lost) {
+// In a large cluster the nodes agree on a link only at the first message.
+TEST_F(linked_nodes, deliver_the_first_messages_and_a_stop_request_in_order_although_the_first_offer_is_lost) {
   cluster_.settings.eager_links_max = 1;
   cluster_.start("A");
   cluster_.start("C", {"A"});
   cluster_.run(seconds{1});
-  cluster_.settings.has_links = GetParam();
   cluster_.start("B", {"C"});
   cluster_.run(seconds{5});
   const actor_node b = cluster_.at("B").handle->self();

@@ -58,12 +58,6 @@ struct options {
   std::size_t arrived_bytes_max{std::size_t{64} * 1024 * 1024};
   /// Limits the watches between this node and each other node, separately in each direction.
   std::size_t watches_per_node_max{100'000};
-  /// How long an out-of-order message waits for the missing earlier messages. This applies only to senders whose
-  /// release does not support links.
-  duration gap_timeout{std::chrono::milliseconds{200}};
-  std::size_t gap_frames_max{4096};  ///< how many out-of-order messages from one node may wait
-  /// Limits the total size of the waiting out-of-order messages from one node.
-  std::size_t gap_bytes_max{std::size_t{4} * 1024 * 1024};
   duration watch_retry{std::chrono::milliseconds{500}};  ///< the delay before resending an unconfirmed watch
   /// A watched actor counts as terminated if its node stays unknown for this long.
   duration unknown_node_timeout{std::chrono::seconds{10}};
@@ -91,10 +85,6 @@ struct options {
 
   /// A link gives up its messages if a reachable node acknowledges none of them for this long.
   duration link_timeout{std::chrono::seconds{30}};
-  /// For tests of upgrades: if false, the node exchanges actor messages as release 0.2.0 does.
-  bool has_links{true};
-  /// For tests of upgrades: if false, the node exchanges actor messages as release 0.4.0 does.
-  bool has_records{true};
   /// Identifies the arbiter's record, so that members can check that they all use the same one. `join` sets it.
   std::string arbiter_record{};
   /// With at most this many peers, a node opens its links in advance, so that a first message need not wait for a

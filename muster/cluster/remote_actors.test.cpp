@@ -99,9 +99,8 @@ TEST(any_incarnation, watch_ends_when_the_actor_stops_or_immediately_if_the_path
   EXPECT_EQ(observer.terminations().size(), 3U);
 }
 
-TEST(remote_tell_without_links, keeps_its_order_when_frames_are_lost) {
+TEST(remote_tell, arrives_in_order_and_once_though_frames_are_lost) {
   test_cluster cluster;
-  cluster.settings.has_links = false;
   cluster.start_all(2);
   const probe<test_message> receiver{cluster.system("B")};
   const auto remote = cluster.remote_ref_to("A", receiver.ref());
@@ -111,35 +110,11 @@ TEST(remote_tell_without_links, keeps_its_order_when_frames_are_lost) {
     remote.tell({std::to_string(i)});
     cluster.run(milliseconds{1});
   }
-  cluster.run(seconds{2});
-  std::optional<int> last;
-  for (const test_message& message : receiver.messages()) {
-    const int number = std::stoi(message.text);
-    ASSERT_TRUE(!last || number > *last);
-    last = number;
+  cluster.run(seconds{10});
+  ASSERT_EQ(receiver.messages().size(), 500U);
+  for (std::size_t i = 0; i < 500; ++i) {
+    ASSERT_EQ(receiver.messages()[i].text, std::to_string(i));
   }
-  EXPECT_GT(receiver.messages().size(), 400U);
-  EXPECT_LT(receiver.messages().size(), 500U);
-}
-
-TEST(remote_tell_without_links, arrives_though_the_previous_message_was_lost_and_the_sender_is_gone) {
-  test_cluster cluster;
-  cluster.settings.has_links = false;
-  cluster.settings.gap_timeout = seconds{10};
-  cluster.start_all(2);
-  const probe<test_message> receiver{cluster.system("B")};
-  const auto remote = cluster.remote_ref_to("A", receiver.ref());
-  cluster.network.link_faults.lost_percent = 100;
-  remote.tell({"lost"});
-  cluster.run(milliseconds{1});
-  cluster.network.link_faults.lost_percent = 0;
-  remote.tell({"last"});
-  cluster.run(milliseconds{100});
-  ASSERT_TRUE(receiver.messages().empty()) << "the message waits for the previous one";
-  cluster.kill("A", /*quietly=*/true);
-  cluster.start("A", {"B"});
-  ASSERT_TRUE(cluster.run_until([&] { return !receiver.messages().empty(); }, seconds{5}));
-  EXPECT_EQ(receiver.messages().front().text, "last");
 }
 
 TEST(remote_tell, is_answered_through_the_reply_address_in_the_message) {
@@ -241,49 +216,17 @@ TEST(remote_tell, is_limited_by_the_bytes_queued_for_the_target_node) {
   EXPECT_TRUE(remote.try_tell({"there is room again"}));
 }
 
-TEST(remote_tell_without_links, is_limited_by_the_bytes_in_flight_in_the_transport) {
+TEST(remote_tell, waits_in_its_link_while_the_transport_is_full) {
   test_cluster cluster;
-  cluster.settings.has_links = false;
   cluster.start_all(2);
   const probe<test_message> receiver{cluster.system("B")};
   const auto remote = cluster.remote_ref_to("A", receiver.ref());
   cluster.network.in_flight_bytes_max = 30'000;
   cluster.network.link_faults.delay_min = cluster.network.link_faults.delay_max = milliseconds{50};
   for (int i = 0; i < 10; ++i) remote.tell({std::string(10'000, 'x')});
-  cluster.run(milliseconds{1});
-  EXPECT_EQ(dead_letters(cluster, "A", dead_letter_reason::mailbox_full), 8U);
-  cluster.run(seconds{1});
-  EXPECT_EQ(receiver.messages().size(), 2U);
-  remote.tell({"next"});
-  EXPECT_TRUE(cluster.run_until([&] { return receiver.messages().size() == 3; }, milliseconds{60}))
-      << "refused messages leave no gap in the sequence numbers";
-}
-
-TEST(remote_tell_without_links, whose_frame_the_transport_drops_is_a_dead_letter_at_the_sender) {
-  std::vector<bytes> dropped;
-  test_cluster cluster;
-  cluster.settings.has_links = false;
-  cluster.start_all(2);
-  const probe<test_message> receiver{cluster.system("B")};
-  const probe<dead_letter> subscriber{cluster.system("A")};
-  cluster.system("A").dead_letters().subscribe(subscriber.ref());
-  cluster.split({"B"});
-  cluster.network.on_send = [&](const std::string& from, const std::string&, channel, const bytes& frame) {
-    if (from == test_cluster::address_of("A")) dropped.push_back(frame);
-  };
-  cluster.remote_ref_to("A", receiver.ref()).tell({"lost"});
-  cluster.add("A", "api");  // a lost gossip frame is not a dead letter
-  cluster.run(milliseconds{10});
-  ASSERT_TRUE(subscriber.messages().empty()) << "the transport has not reported the loss yet";
-
-  for (const bytes& frame : std::exchange(dropped, {})) {
-    cluster.network.report_lost(test_cluster::address_of("A"), test_cluster::address_of("B"), frame);
-  }
-  cluster.run(milliseconds{10});
-  ASSERT_EQ(subscriber.messages().size(), 1U);
-  EXPECT_EQ(subscriber.messages()[0].to.address(), receiver.ref().address());
-  EXPECT_EQ(subscriber.messages()[0].type, "test.word");
-  EXPECT_EQ(subscriber.messages()[0].reason, dead_letter_reason::unreachable);
+  cluster.run(seconds{5});
+  EXPECT_EQ(receiver.messages().size(), 10U);
+  EXPECT_EQ(cluster.system("A").dead_letters().count(), 0U);
 }
 
 TEST(remote_stop, stops_only_user_actors) {
@@ -493,57 +436,56 @@ TEST(remote_watch, ends_if_the_watching_node_rejoins_and_does_not_find_the_other
   EXPECT_EQ(second_observer.terminations().size(), 1U) << "a watch on a dropped node must time out";
 }
 
-/// Drops the `number`-th actor frame that A sends from now on, by cutting the link to B. `run_briefly_and_heal`
-/// restores the link.
-void drop_frame(test_cluster& cluster, std::size_t number) {
-  cluster.network.on_send = [&cluster, remaining = number](const auto& from, const auto&, channel channel,
-                                                           const bytes&) mutable {
-    if (channel == channel::actors && from == "at-A" && --remaining == 0) cluster.network.cut("at-A", "at-B");
-  };
+/// Starts A and B, and lets them agree on a link that gives up after a second.
+void start_with_impatient_link(test_cluster& cluster) {
+  cluster.settings.link_timeout = seconds{1};
+  cluster.start_all(2);
+  cluster.run(seconds{1});
 }
-/// Lets A send, but stops before any frame arrives. Then restores the link from A to B.
-void run_briefly_and_heal(test_cluster& cluster) {
-  cluster.run(std::chrono::microseconds{10});
-  cluster.network.heal("at-A", "at-B");
+/// Lets A send, but stops before any frame arrives.
+void run_briefly(test_cluster& cluster) { cluster.run(std::chrono::microseconds{10}); }
+/// Drops A's actor frames until its link has given up what it holds. Then leaves time for A to repeat its requests.
+void lose_requests_of_a(test_cluster& cluster) {
+  cluster.network.drops = [](channel kind, const bytes& frame) {
+    return kind == channel::actors && decode_frame(frame)->header.name == "A";
+  };
+  cluster.run(seconds{3});
+  EXPECT_FALSE(cluster.at("A").log.values("link_timed_out", "to").empty());
+  cluster.network.drops = nullptr;
+  cluster.run(seconds{10});
 }
 
-TEST(remote_watch_without_links, is_not_confirmed_by_a_late_answer_to_an_earlier_request) {
+TEST(remote_watch, is_not_confirmed_by_a_late_answer_to_an_earlier_request) {
   test_cluster cluster;
-  cluster.settings.has_links = false;
-  cluster.start_all(2);
+  start_with_impatient_link(cluster);
   const probe<test_message> target{cluster.system("B")};
   const watcher observer{cluster.system("A")};
   const watcher second_observer{cluster.system("A")};
-  drop_frame(cluster, /*number=*/3);  // the second watch request
   observer.watch(cluster.remote_ref_to("A", target.ref()));
-  run_briefly_and_heal(cluster);
+  run_briefly(cluster);
   observer.unwatch(cluster.remote_ref_to("A", target.ref()));
-  run_briefly_and_heal(cluster);
+  run_briefly(cluster);
   second_observer.watch(cluster.remote_ref_to("A", target.ref()));
-  run_briefly_and_heal(cluster);
-  cluster.run(seconds{2});
+  lose_requests_of_a(cluster);
   cluster.system("B").stop(target.ref());
   cluster.run(seconds{2});
   EXPECT_EQ(second_observer.terminations().size(), 1U) << "A must repeat the lost watch request";
   EXPECT_TRUE(observer.terminations().empty());
 }
 
-TEST(remote_watch_without_links, cancellation_is_not_confirmed_by_a_late_answer_to_an_earlier_request) {
+TEST(remote_watch, cancellation_is_not_confirmed_by_a_late_answer_to_an_earlier_request) {
   test_cluster cluster;
-  cluster.settings.has_links = false;
-  cluster.start_all(2);
+  start_with_impatient_link(cluster);
   const probe<test_message> target{cluster.system("B")};
   const watcher observer{cluster.system("A")};
   observer.watch(cluster.remote_ref_to("A", target.ref()));
   cluster.run(seconds{1});
-  drop_frame(cluster, /*number=*/3);  // the second unwatch request
   observer.unwatch(cluster.remote_ref_to("A", target.ref()));
-  run_briefly_and_heal(cluster);
+  run_briefly(cluster);
   observer.watch(cluster.remote_ref_to("A", target.ref()));
-  run_briefly_and_heal(cluster);
+  run_briefly(cluster);
   observer.unwatch(cluster.remote_ref_to("A", target.ref()));
-  run_briefly_and_heal(cluster);
-  cluster.run(seconds{2});
+  lose_requests_of_a(cluster);
   const auto watch_count = [&](const std::string& name) {
     return cluster.inspect(
         name, [](const node_core& core) { return core.actors().watch_count() + core.actors().incoming_watch_count(); });

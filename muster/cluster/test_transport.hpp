@@ -107,10 +107,6 @@ class memory_network {
     const auto listener = listeners_.find(to);
     if (listener != listeners_.end()) listener->second->receiver_->handle_frame(std::move(frame), authenticated_name);
   }
-  /// Tells the node at `from` that its transport has dropped this frame for `to`.
-  void report_lost(const std::string& from, const std::string& to, const bytes& frame) {
-    listeners_.at(from)->receiver_->handle_frame_lost(to, std::make_shared<const bytes>(frame));
-  }
 
  private:
   class memory_transport final : public transport {

@@ -7,7 +7,6 @@
 #include <string>
 #include <vector>
 
-#include "muster/cluster/core/ordered_inbox.hpp"
 #include "muster/cluster/wire/actor_messages.hpp"
 #include "muster/cluster/wire/frame.hpp"
 #include "tests/support/golden.hpp"
@@ -114,94 +113,6 @@ TEST(actor_message, rejects_fields_that_are_out_of_bounds) {
   EXPECT_TRUE(is_rejected(stop_request{some_actor, static_cast<stop_when>(2)}));
   EXPECT_TRUE(is_rejected(watch{some_actor, 1}, /*sequence=*/0)) << "the first number is 1";
   EXPECT_FALSE(is_rejected(watch{some_actor, 1}));
-}
-
-// --- order ---
-
-class ordered : public ::testing::Test {
- protected:
-  /// Pushes a `watch` message. Its target's incarnation is set to `sequence`, so that `delivered` can identify it.
-  void push(std::uint64_t sequence, std::size_t size = 10) {
-    inbox_.push(sequence, watch{{"/user/x", sequence}, 1}, size, now_, out_);
-  }
-  void advance(duration time) {
-    now_ += time;
-    inbox_.handle_tick(now_, out_);
-  }
-  [[nodiscard]] std::vector<std::uint64_t> delivered() const {
-    std::vector<std::uint64_t> numbers;
-    for (const auto& message : out_) numbers.push_back(std::get<watch>(message).target.incarnation);
-    return numbers;
-  }
-
-  options options_;
-  ordered_inbox inbox_{options_};
-  std::vector<actor_message> out_;
-  instant now_{};
-};
-
-using numbers = std::vector<std::uint64_t>;
-
-TEST_F(ordered, messages_wait_behind_a_gap) {
-  push(2);
-  push(3);
-  EXPECT_TRUE(out_.empty());
-  EXPECT_EQ(inbox_.next_deadline(), now_ + options_.gap_timeout);
-  push(1);
-  EXPECT_EQ(delivered(), (numbers{1, 2, 3}));
-  EXPECT_EQ(inbox_.next_deadline(), instant_never);
-}
-
-TEST_F(ordered, duplicates_are_dropped) {
-  push(1);
-  push(1);
-  push(3);
-  push(3);
-  push(2);
-  push(2);
-  EXPECT_EQ(delivered(), (numbers{1, 2, 3}));
-  EXPECT_EQ(inbox_.counters().duplicates, 3U);
-}
-
-TEST_F(ordered, a_gap_times_out_and_its_late_message_is_dropped) {
-  push(2);
-  advance(options_.gap_timeout - std::chrono::milliseconds{1});
-  EXPECT_TRUE(out_.empty());
-  advance(std::chrono::milliseconds{1});
-  push(1);
-  push(3);
-  EXPECT_EQ(delivered(), (numbers{2, 3}));
-  EXPECT_EQ(inbox_.counters().skipped, 1U);
-}
-
-TEST_F(ordered, waiting_messages_are_delivered_when_the_sender_ends) {
-  push(2);
-  push(4);
-  inbox_.flush(out_);
-  EXPECT_EQ(delivered(), (numbers{2, 4}));
-  EXPECT_EQ(inbox_.counters().skipped, 2U);
-  EXPECT_EQ(inbox_.next_deadline(), instant_never);
-}
-
-TEST_F(ordered, each_gap_has_its_own_timeout) {
-  push(2);
-  advance(options_.gap_timeout / 2);
-  push(4);
-  advance(options_.gap_timeout / 2);
-  EXPECT_EQ(delivered(), (numbers{2}));
-  EXPECT_EQ(inbox_.next_deadline(), now_ + options_.gap_timeout / 2);
-  advance(options_.gap_timeout / 2);
-  EXPECT_EQ(delivered(), (numbers{2, 4}));
-}
-
-TEST_F(ordered, a_gap_is_skipped_when_waiting_messages_exceed_a_limit) {
-  options_.gap_frames_max = 3;
-  for (std::uint64_t number = 2; number <= 5; ++number) push(number);
-  EXPECT_EQ(delivered(), (numbers{2, 3, 4, 5}));
-  options_.gap_bytes_max = 1000;
-  push(7, /*size=*/600);
-  push(9, /*size=*/600);
-  EXPECT_EQ(delivered(), (numbers{2, 3, 4, 5, 7}));
 }
 
 }  // namespace

@@ -51,7 +51,7 @@ struct packet {
   body_kind kind{body_kind::none};
   byte_view body{};
   acknowledgement ack{};
-  bool has_records{false};  ///< both nodes support request and trace metadata (`message::record`)
+  bool has_records{false};  ///< always set by a node, because 0.9.0 otherwise sends no `message::record` back
 };
 
 void encode(const packet& content, byte_writer& out);

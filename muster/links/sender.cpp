@@ -159,18 +159,6 @@ void sender::give_up() {
   has_probed_ = suspects_loss_ = owes_probe_ = owes_oldest_ = false;
 }
 
-void sender::drop_records() {
-  MUSTER_INVARIANT(never_sent_ == 0, "a packet that was sent cannot change");
-  give_up();
-  for (const loss& held : take_losses()) {
-    batch_reader reader{held.batch};
-    while (auto entry = reader.next()) {
-      entry->item.record = {};
-      add(entry->item, {ordering::role::barrier});
-    }
-  }
-}
-
 void sender::add_loss(bulk_queue::batch lost, std::vector<refusal> refusals) {
   if (lost.count == 0) return;
   lost.content.insert(lost.content.end(), lost.tail.begin(), lost.tail.end());

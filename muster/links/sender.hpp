@@ -61,9 +61,6 @@ class sender {
   /// Stops trying to deliver the unacknowledged messages, and moves them to the list that `take_losses` returns. If
   /// such a message still arrives after a later message, the receiver drops it.
   void give_up();
-  /// Strips the request and trace metadata (`message::record`) from all queued messages. Call it only before any of
-  /// them has been sent.
-  void drop_records();
 
   /// The next packet to send, without its `ack`. Its body is valid until the next call of any other function.
   [[nodiscard]] std::optional<packet> poll_packet(instant now);

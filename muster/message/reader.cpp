@@ -126,7 +126,6 @@ bool read_content(reader& from, void* value, void (*read)(reader& from, void* va
     if (version != failed_content) {
       from.set_failed(fmt::format("the message uses format version {}, which this release does not support", version));
     }
-    // Report "unknown cause" if no text follows, because releases before 0.8.0 send none.
     from.set_failed(fmt::format("its sender could not encode it: {}", from.at_end() ? "unknown cause" : from.string()));
     return false;
   }

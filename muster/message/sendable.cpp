@@ -24,7 +24,7 @@ void message::write_request_time(writer& into, const actor_kernel::request_time&
 
 actor_kernel::request_time message::read_request_time(reader& from) {
   const instant arrival = actor_kernel::decoding_scope::arrival();
-  // Set no deadline if the arrival time is unknown, or if the timeout is missing, as from releases before 0.4.0.
+  // Set no deadline if the arrival time is unknown, or if the request has no timeout.
   if (from.at_end() || arrival == instant_never) return {};
   return {arrival, actor_kernel::deadline_after(arrival, read<duration>(from))};
 }

@@ -150,7 +150,7 @@ class tapped_nodes : public ::testing::Test {
 TEST_F(tapped_nodes, offer_and_accept_a_link_with_the_golden_bytes) {
   for (const std::string_view name : {notice::offer, notice::accept}) {
     cluster::tell& told = before_links_.at(std::string{name});
-    EXPECT_TRUE(cluster::decode_link_greeting(std::exchange(told.content, {})).has_records);
+    EXPECT_TRUE(cluster::decode_link_greeting(std::exchange(told.content, {})).is_current);
     const cluster::actor_envelope sent{.to = 3, .sequence = 4, .message = told};
     EXPECT_EQ(as_hex(encode(sent)), as_hex(golden_notice(name)));
     EXPECT_TRUE(cluster::decode_actor_envelope(golden_notice(name)).value() == sent);

@@ -66,7 +66,6 @@ class routed_bytes final : public erased_message {
   void write(byte_writer& into) override { into.raw(message_->content()); }
   void handle_sent() noexcept override { message_->handle_passed_on(); }
   void deliver(actor_kernel::cell& to) override { to.decode_in_turn(*message_, to); }
-  void handle_discarded(const actor_kernel::cell& receiver) override { message_->handle_discarded(receiver); }
   [[nodiscard]] std::unique_ptr<actor_kernel::undecoded_message> take() noexcept { return std::move(message_); }
 
  private:

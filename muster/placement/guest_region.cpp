@@ -58,11 +58,6 @@ void guest_region::handle(context& self, cluster::lease_news& update) {
   if (!proxy_) ask(self, circle::gateway);
 }
 
-void guest_region::handle(context& /*self*/, const cluster::lease_holder_absent& notice) {
-  if (proxy_ && proxy_.address().node == notice.node) attachment_ = attachment::refused;
-  detaching_.erase(notice.node);
-}
-
 void guest_region::handle(context& self, const cluster::path_answer& answer) {
   const auto& [node, path, incarnation] = answer.address;
   if (proxy_ || !reaches(node)) return;
@@ -78,7 +73,7 @@ void guest_region::handle(context& self, const cluster::path_answer& answer) {
 void guest_region::handle(context& /*self*/, proxy_status& received) {
   if (received.is_detached) end_detaching(received.from, received.lossy);
   if (proxy_ && proxy_.address().node != received.from) return;
-  if (proxy_) attachment_ = attachment::confirmed;
+  if (proxy_) is_attached_ = true;
   status_.reachable = std::move(received.reachable);
   status_.dead = std::move(received.dead);
   fail_stranded_asks();  // Do this before `hosts` is updated, because the asks went to the previous hosts.
@@ -115,7 +110,7 @@ void guest_region::drop_proxy(context& self) {
   proxy_dropped_at_ = self.now();
   dispatcher_->set_routes({});
   const slot_set told = dispatcher_->take_told_slots();
-  if (std::exchange(attachment_, attachment::none) == attachment::refused) return;
+  is_attached_ = false;
   // Skip the request to detach if this guest is leaving, and has no unconfirmed tells or waiting messages. The proxy
   // watches this actor, and notices when it stops.
   if (departure_.guard && told.none() && dispatcher_->waiting_count() == 0) return;
@@ -151,9 +146,7 @@ void guest_region::fail_stranded_asks() {
   stranded_.fail_dead(*members_, status_.dead, setup_);
 }
 
-bool guest_region::has_host() const noexcept {
-  return attachment_ == attachment::refused || (attachment_ == attachment::confirmed && !status_.hosts.empty());
-}
+bool guest_region::has_host() const noexcept { return is_attached_ && !status_.hosts.empty(); }
 
 bool guest_region::reaches(const actor_node& node) const {
   const cluster::member* const found = members_->find(node);

@@ -17,8 +17,7 @@ struct guest_retry {
   static constexpr bool skips_dead_letter = true;
 };
 
-using guest_region_message =
-    std::variant<cluster::lease_news, cluster::lease_holder_absent, cluster::path_answer, proxy_status, guest_retry>;
+using guest_region_message = std::variant<cluster::lease_news, cluster::path_answer, proxy_status, guest_retry>;
 
 /// Takes the place of the `region_actor` on a guest, which takes no part in handoffs. It sends all messages to one
 /// member that has the region, its *proxy*, which routes them as its own. Messages wait while the guest detaches from
@@ -34,11 +33,6 @@ class guest_region final : public actor<guest_region_message> {
 
  private:
   enum class circle : bool { gateway, others };
-  enum class attachment : std::uint8_t {
-    none,  ///< there is no proxy, or it has not answered yet
-    confirmed,
-    refused,  ///< the proxy runs 0.6.0, which routes messages but does not support `proxy_request`
-  };
   struct departure {
     std::shared_ptr<void> guard;  ///< the guest cannot leave while this is held
     instant host_awaited_until;
@@ -46,7 +40,6 @@ class guest_region final : public actor<guest_region_message> {
   };
 
   void handle(context& self, cluster::lease_news& update);
-  void handle(context& self, const cluster::lease_holder_absent& notice);
   void handle(context& self, const cluster::path_answer& answer);
   void handle(context& self, proxy_status& received);
   void handle(context& self, guest_retry);
@@ -67,7 +60,7 @@ class guest_region final : public actor<guest_region_message> {
   const region_setup& setup_{dispatcher_->setup()};
   std::shared_ptr<const cluster::member_snapshot> members_{std::make_shared<cluster::member_snapshot>()};
   any_ref proxy_;  // the proxy's `region_actor`, or null; it is reported as terminated when the proxy begins to leave
-  attachment attachment_{attachment::none};
+  bool is_attached_{false};  // the proxy has answered
   /// The former proxies that have yet to confirm delivery, each with the slots to which tells were sent through it.
   /// Only tells are tracked, because a lost ask is noticed anyway.
   std::map<actor_node, slot_set> detaching_;

@@ -126,7 +126,6 @@ TEST_F(a_claim, stays_for_a_kept_key_and_is_yielded_only_when_the_peers_know_tha
   EXPECT_FALSE(a_.may_change_kept());
   a_.handle_status({five_nodes[1], /*version=*/100, /*confirmed=*/1000});
   (void)a_.poll_effects();
-  // A node of 0.4.0 reads only `claimed`, so it goes on waiting.
   EXPECT_TRUE(announced().claimed[0] && announced().yielded[0]);
 }
 

@@ -19,12 +19,11 @@ struct announcement {
   slot_set claimed{};  ///< the node runs actors for these slots, or wants to
   slot_set open{};     ///< the node accepts messages for these slots
   /// The slots that another node may take over, because this node claims them only for the unfinished actors in `kept`.
-  /// Nodes before 0.5.0 ignore `yielded` and `kept`, and wait until the whole slot is free.
   slot_set yielded{};
   kept_keys kept{};
   bool needs_actors{false};  ///< the node is leaving, and its unfinished work may still need these actors
   /// True if the node accepts the unhandled messages (the backlog) of an actor that moves to it, and delivers them
-  /// before that actor's waiting messages. Set since 0.6.0.
+  /// before that actor's waiting messages.
   bool takes_backlogs{false};
 
   friend bool operator==(const announcement&, const announcement&) = default;

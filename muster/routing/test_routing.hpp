@@ -31,8 +31,8 @@ class routing_test : public ::testing::Test {
  public:
   routing_test() {
     cluster.network.on_send = [this](const std::string&, const std::string& to, cluster::channel, const bytes& frame) {
-      if (!cluster::is_link_frame(frame)) return;
-      byte_reader payload{cluster::decode_frame(frame)->payload.subspan(1)};
+      byte_reader payload{cluster::decode_frame(frame)->payload};
+      if (!cluster::has_layer(frame, cluster::channel::actors) || payload.u8() != cluster::link_version) return;
       (void)payload.size();  // the receiver's incarnation
       if (links::decode_packet(payload.rest())->kind != links::body_kind::none) ++frames_by_address_[to];
     };

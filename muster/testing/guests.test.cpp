@@ -139,18 +139,6 @@ TEST_F(a_guest, is_served_although_the_floods_of_others_have_reached_the_total_l
   EXPECT_EQ(nodes_->ask("guest", printer_on(add_guest(), "a"), page{}, 50ms), "a");
 }
 
-TEST_F(a_guest, sends_through_a_proxy_that_knows_no_request_to_attach) {
-  const auto guest = add_guest();
-  actor_system& gateway = host_of(gateway_of(guest)).system();
-  gateway.spawn_system<int>({.name = "entities/old"}, [](int) {});
-  gateway.spawn_system<printer>({.name = "entities/old/1"}, std::string{}, "old", &printed_);
-  entities<page>{guest.system(), guest.cluster(), "old"}.tell("1", {7});
-  stop(guest);
-  nodes_->advance(1s);
-  EXPECT_EQ(printed_["old"], std::vector{7});
-  EXPECT_EQ(guest.system().dead_letters().count(), 0U);
-}
-
 TEST_F(a_guest, learns_of_the_messages_that_have_expired_at_its_proxy) {
   options_.nodes.seeds = {"a"};
   tray_hosts_ = {"b"};

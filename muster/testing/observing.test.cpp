@@ -9,8 +9,6 @@
 
 #include "muster/actor/coroutine.hpp"
 #include "muster/actor/kernel/busy_actors.hpp"
-#include "muster/cluster/test_cluster.hpp"
-#include "muster/message/inbound.hpp"
 #include "muster/placement/entities.hpp"
 #include "muster/receptionist/cluster_key.hpp"
 #include "muster/receptionist/service_host.hpp"
@@ -137,27 +135,6 @@ TEST_F(observed, the_largest_message_arrives_with_the_largest_trace) {
   while (!target.try_tell(largest)) largest.what.pop_back();
   nodes_.advance(5s);
   EXPECT_EQ(states_, texts{state});
-}
-
-TEST(a_traced_message, reaches_an_old_node_without_its_trace) {
-  for (const bool has_links : {false, true}) {
-    texts states;
-    cluster::testing::test_cluster nodes;
-    nodes.codecs = message::inbound_messages();
-    nodes.start("new");
-    nodes.settings.has_records = false;
-    nodes.settings.has_links = has_links;
-    nodes.start("old", {"new"});
-    const auto local = nodes.system("old").spawn<packer>("", std::string{}, &states);
-    ASSERT_TRUE(nodes.run_until([&] { return nodes.at("new").handle->members()->members.size() == 2; }, 5s));
-    const auto remote = message::remote_ref_of<pack>(nodes.system("new").kernel(), local.address());
-    const trace_scope traced{trace_with("lost=1")};
-    remote.tell({});
-    auto answer = nodes.system("new").ask(remote, pack{});
-    nodes.run(6s);
-    EXPECT_TRUE(answer.get());
-    EXPECT_EQ(states, (texts{"", ""}));
-  }
 }
 
 TEST_F(observed, the_metrics_count_each_request_of_a_service_by_its_outcome_with_its_times) {

@@ -11,6 +11,8 @@
 #include "muster/actor/coroutine.hpp"
 #include "muster/actor/test_system.hpp"
 #include "muster/cluster/test_cluster.hpp"
+#include "muster/links/batch.hpp"
+#include "muster/links/packet.hpp"
 #include "muster/placement/singleton.hpp"
 #include "muster/receptionist/cluster_key.hpp"
 #include "muster/receptionist/service_host.hpp"
@@ -454,32 +456,46 @@ TEST_P(a_told_message, that_is_large_is_neither_lost_nor_passed_when_a_singleton
   EXPECT_EQ(memos_, sent);
 }
 
-TEST(a_request_between_versions, is_answered_expires_and_is_refused_although_it_has_no_record) {
-  for (const bool is_callee_old : {false, true}) {
-    cluster::testing::test_cluster nodes;
-    nodes.codecs = message::inbound_messages();
-    nodes.settings.has_records = !is_callee_old;
-    nodes.start("A");
-    nodes.settings.has_records = is_callee_old;
-    nodes.start("B", {"A"});
-    const auto worker = nodes.system("A").spawn<job>("", [](auto& self, job wanted) -> awaitable<std::string> {
-      auto work = self.sleep(wanted.length);
-      co_await work;
-      if (wanted.length == 2s) self.stop();
-      co_return "done";
-    });
-    // The first requests wait in a link that the nodes have not agreed on yet.
-    ASSERT_TRUE(nodes.run_until([&] { return nodes.at("B").handle->members()->members.size() == 2; }, 5s));
-    const auto remote = message::remote_ref_of<job>(nodes.system("B").kernel(), worker.address());
-    const auto ask = [&](duration length, duration timeout) {
-      return nodes.system("B").ask(remote, job{length}, timeout);
-    };
-    std::array answers{ask(1s, 1min), ask(0s, 100ms), ask(2s, 1min), ask(0s, 1min)};
-    nodes.run(5s);
-    EXPECT_EQ(answers[0].get(), "done");
-    EXPECT_EQ(nodes.system("A").dead_letters().count(dead_letter_reason::expired), 1U);
-    EXPECT_TRUE(is_safe_to_repeat(answers[3].get().error()));
+/// The frame without the records of its messages. Empty unless the frame has a batch with a record.
+bytes without_records(const bytes& frame) {
+  const cluster::frame_view sent = *cluster::decode_frame(frame);
+  byte_reader in{sent.payload};
+  if (sent.header.layer != cluster::channel::actors || in.u8() != cluster::link_version) return {};
+  byte_writer payload;
+  payload.u8(cluster::link_version);
+  payload.size(in.size());  // the receiver's incarnation
+  links::packet packet = *links::decode_packet(in.rest());
+  links::batch_writer stripped;
+  bool had_record = false;
+  for (links::batch_reader batch{packet.body}; auto entry = batch.next();) {
+    had_record = !std::exchange(entry->item.record, {}).empty() || had_record;
+    stripped.add(entry->item);
   }
+  const bytes body = stripped.take();
+  packet.body = body;
+  links::encode(packet, payload);
+  return had_record ? cluster::encode_frame(sent.header, std::move(payload).take()) : bytes{};
+}
+
+TEST(a_request_without_its_record, is_answered_or_expires) {
+  cluster::testing::test_cluster nodes;
+  nodes.codecs = message::inbound_messages();
+  nodes.start_all(2);
+  nodes.network.drops = [&nodes](cluster::channel, const bytes& frame) {
+    const bytes stripped = without_records(frame);
+    if (!stripped.empty()) nodes.network.inject("at-A", stripped, "B");
+    return !stripped.empty();
+  };
+  const auto worker = nodes.system("A").spawn<job>("", [](auto& self, job wanted) -> awaitable<std::string> {
+    auto work = self.sleep(wanted.length);
+    co_await work;
+    co_return "done";
+  });
+  const auto remote = message::remote_ref_of<job>(nodes.system("B").kernel(), worker.address());
+  std::array answers{nodes.system("B").ask(remote, job{1s}, 1min), nodes.system("B").ask(remote, job{0s}, 100ms)};
+  nodes.run(5s);
+  EXPECT_EQ(answers[0].get(), "done");
+  EXPECT_EQ(nodes.system("A").dead_letters().count(dead_letter_reason::expired), 1U);
 }
 
 TEST(a_starting_seed, waits_a_while_for_a_seed_that_listens_but_is_paused) {

@@ -9,7 +9,6 @@
 
 #include "muster/actor/coroutine.hpp"
 #include "muster/actor/test_system.hpp"
-#include "muster/cluster/wire/old_requests.hpp"
 #include "muster/placement/entities.hpp"
 #include "muster/placement/singleton.hpp"
 #include "muster/receptionist/cluster_key.hpp"
@@ -144,19 +143,6 @@ TEST_P(a_service, does_not_repeat_a_request_that_its_handler_has_refused) {
   offer("b");
   EXPECT_EQ(ask("nothing").error(), (error{errc::unavailable, "sold out"}));
   EXPECT_EQ(sales_.size(), 1U);
-}
-
-TEST(a_lost_message, does_not_end_an_ask_because_another_nodes_ask_has_the_same_number) {
-  const actor_node asker{"c", node_incarnation{7}};
-  byte_writer content;
-  std::uint64_t number = 16;
-  for (const actor_node& node : {actor_node{"b", asker.incarnation}, asker, actor_node{"c", node_incarnation{6}}}) {
-    content.string(fmt::format("/system/ask/{}", ++number));
-    content.u64(number);
-    content.string(node.name);
-    content.u64(node.incarnation.value());
-  }
-  EXPECT_EQ(cluster::asks_named_in(std::move(content).take(), asker), std::vector<std::uint64_t>{18});
 }
 
 TEST_P(a_service, is_not_asked_any_more_for_an_actor_that_has_stopped) {

@@ -36,7 +36,6 @@ struct message_stream {
 class message_workload final : public programs::workload {
  public:
   message_workload(programs::run_state& run, sabotage defect) : run_{run}, defect_{defect} {
-    run.has_links = defect != sabotage::has_no_links;
     message::make_decodable<numbered>();
   }
 
@@ -117,7 +116,7 @@ class message_workload final : public programs::workload {
   }
 
   void handle(const process& sender, const dead_letter& letter) {
-    if (letter.type != numbered::message_name || !letter.to.is_remote()) return;
+    if (letter.type != numbered::message_name || !letter.to.is_remote() || defect_ == sabotage::hides_letters) return;
     run_.log.line(run_.clock.now(), sender.name, "has a dead letter for {}: {}", letter.to.address(),
                   to_string(letter.reason));
     message_stream& stream = streams_[indexes_.at({&sender, letter.to.address()})];
@@ -139,7 +138,7 @@ class message_workload final : public programs::workload {
 
 }  // namespace
 
-std::vector<std::string_view> sabotage_names() { return {"none", "has_no_links", "handles_twice", "invents_letters"}; }
+std::vector<std::string_view> sabotage_names() { return {"none", "hides_letters", "handles_twice", "invents_letters"}; }
 
 run_outcome run_seed(std::uint64_t seed, const seed_options& options) {
   const auto defect = static_cast<sabotage>(options.defect);

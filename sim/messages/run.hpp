@@ -11,7 +11,7 @@ namespace muster::sim::messages {
 /// Deliberate defects of the simulated programs. Tests inject them to prove that the checks find violations.
 enum class sabotage : std::uint8_t {
   none,
-  has_no_links,     ///< the nodes send messages as release 0.2.0 does
+  hides_letters,    ///< a sender overlooks its dead letters
   handles_twice,    ///< a receiver counts some messages twice
   invents_letters,  ///< a sender counts a delivered message as refused
 };

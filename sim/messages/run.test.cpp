@@ -12,7 +12,7 @@ TEST(simulated_messages, give_the_same_trace_for_the_same_seed) {
 }
 
 TEST(simulated_messages, report_the_promise_that_each_sabotage_breaks) {
-  const std::map<sabotage, std::string_view> symptoms{{sabotage::has_no_links, "have vanished"},
+  const std::map<sabotage, std::string_view> symptoms{{sabotage::hides_letters, "have vanished"},
                                                       {sabotage::handles_twice, "after message"},
                                                       {sabotage::invents_letters, "also handled"}};
   for (const auto& [defect, symptom] : symptoms) {

@@ -17,10 +17,6 @@ constexpr std::array<std::string_view, 11> membership_kinds{
 constexpr std::array<std::string_view, 9> gossip_kinds{"update", "root",  "buckets",     "digest",   "greeting",
                                                        "want",   "chunk", "want_chunks", "forgotten"};
 
-constexpr std::array<std::string_view, 10> actor_kinds{"tell",          "undelivered", "watch",     "watching",
-                                                       "watch_refused", "unwatch",     "unwatched", "ended",
-                                                       "ended_heard",   "stop_request"};
-
 template <std::size_t N>
 std::string_view kind_name(const std::array<std::string_view, N>& names, byte_view payload) {
   return payload.size() > 1 && payload[1] < N ? names[payload[1]] : "?";
@@ -33,8 +29,7 @@ std::string describe_frame(const bytes& frame) {
   if (!decoded) return fmt::format("{} bytes that are not a valid frame", frame.size());
   std::string_view text = "?";
   if (decoded->header.layer == cluster::channel::actors) {
-    const auto envelope = cluster::decode_actor_envelope(decoded->payload);
-    if (envelope) text = actor_kinds.at(envelope->message.index());
+    text = cluster::decode_actor_envelope(decoded->payload) ? "greeting" : "packet";
   }
   if (decoded->header.layer == cluster::channel::membership) text = kind_name(membership_kinds, decoded->payload);
   if (decoded->header.layer == cluster::channel::gossip) text = kind_name(gossip_kinds, decoded->payload);

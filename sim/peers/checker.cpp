@@ -67,9 +67,6 @@ void checker::on_turn(node_index index, const cluster::node_core& core, const re
   state.just_gone.clear();
   state.just_up.clear();
   report_declared_down(index, core, effects);
-  // If the node rejoined in this turn, the deliveries were for its old incarnation. Check them before
-  // `check_incarnation` updates `state.self`.
-  check_deliveries(state, effects);
   check_incarnation(state, core, effects);
   if (effects.new_identity) {  // the node has its first or a new incarnation
     addresses_[state.self] = core.address();
@@ -447,26 +444,23 @@ void checker::check_frames(view& state, const ready& effects) {
   }
 }
 
-void checker::check_deliveries(view& state, const ready& effects) {
-  for (const auto& delivery : effects.deliveries) {
-    std::uint64_t number = 0;  // the content is just the number that `on_tell` returned
-    for (const std::uint8_t octet : delivery.message.content) number = number << 8U | octet;
-    auto& last_number = state.delivered[delivery.from];
-    require(number > last_number, state, "message {} of {}#{} is delivered after message {}", number,
-            delivery.from.name, delivery.from.incarnation, last_number);
-    last_number = number;
-    messages_.on_delivered(delivery.from, number);
-    const auto& receivers = receivers_[delivery.from];
-    const bool was_sent = number >= 1 && number <= receivers.size();
-    require(was_sent, state, "a message of {}#{} is delivered but was never sent", delivery.from.name,
-            delivery.from.incarnation);
-    if (!was_sent) continue;
-    const actor_node& intended = receivers[number - 1];
-    require(intended == state.self, state, "message {} of {}#{} is for {}#{}, but is delivered to {}#{}", number,
-            delivery.from.name, delivery.from.incarnation, intended.name, intended.incarnation, state.self.name,
-            state.self.incarnation);
-    record(situation::message_delivered);
-  }
+void checker::on_delivered(node_index index, const actor_node& from, byte_view content) {
+  view& state = views_[index];
+  std::uint64_t number = 0;
+  for (const std::uint8_t octet : content) number = number << 8U | octet;
+  auto& last_number = state.delivered[from];
+  require(number > last_number, state, "message {} of {}#{} is delivered after message {}", number, from.name,
+          from.incarnation, last_number);
+  last_number = number;
+  messages_.on_delivered(from, number);
+  const auto& receivers = receivers_[from];
+  const bool was_sent = number >= 1 && number <= receivers.size();
+  require(was_sent, state, "a message of {}#{} is delivered but was never sent", from.name, from.incarnation);
+  if (!was_sent) return;
+  const actor_node& intended = receivers[number - 1];
+  require(intended == state.self, state, "message {} of {}#{} is for {}#{}, but is delivered to {}#{}", number,
+          from.name, from.incarnation, intended.name, intended.incarnation, state.self.name, state.self.incarnation);
+  record(situation::message_delivered);
 }
 
 void checker::check_bounds(view& state, const cluster::node_core& core) {

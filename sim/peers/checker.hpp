@@ -61,6 +61,8 @@ class checker {
   void on_ended(node_index index);
   /// Records that `from` sends its next message to an actor of `to`. Returns the number for that message.
   [[nodiscard]] std::uint64_t on_tell(const cluster::node_core& from, const actor_node& to);
+  /// A link has delivered a message, whose content is the number that `on_tell` returned.
+  void on_delivered(node_index index, const actor_node& from, byte_view content);
   /// The sender's receptionist lists `to` as reachable, and the link loses nothing. So message `number` should arrive.
   void on_tell_by_listing(node_index index, std::uint64_t number, const actor_address& to);
   void on_violation(node_index index, std::string text);
@@ -155,7 +157,6 @@ class checker {
   void check_origin(view& state, const cluster::node_core& core, const gossip::origin_status& status);
   void check_reappearances(view& state, const cluster::registration_news& news);
   void check_frames(view& state, const cluster::ready& effects);
-  void check_deliveries(view& state, const cluster::ready& effects);
   void check_bounds(view& state, const cluster::node_core& core);
   void record_coverage(view& state, const cluster::node_core& core, const cluster::ready& effects);
   /// Whether any node with a higher incarnation has used the address of `node`, and has thus replaced `node`.

@@ -51,14 +51,12 @@ TEST(checker_of_peers, does_not_overlook_a_message_that_is_delivered_to_the_wron
   ASSERT_TRUE(new_core) << new_core.error().message;
   cluster::node_core& core = **new_core;
   const actor_node self = core.self();
-  // Node a sends a message to `intended`, but the forged effects deliver it to node a itself.
+  // Node a sends a message to `intended`, but it is delivered to node a itself.
   const auto violation_if_sent_to = [&](const actor_node& intended) {
     checker checks{settings, clock};
     checks.on_started(0, core);
     const auto number = static_cast<std::uint8_t>(checks.on_tell(core, intended));
-    cluster::ready effects;
-    effects.deliveries.push_back({self, cluster::tell{{"/user/actor", 1}, "sim.numbered", bytes(1, number)}});
-    checks.on_turn(0, core, effects);
+    checks.on_delivered(0, self, bytes(1, number));
     return std::string{checks.violation()};
   };
   EXPECT_EQ(violation_if_sent_to(self), "");

@@ -58,8 +58,8 @@ class message_checker {
   /// Reports the messages that are overdue.
   void check();
 
-  /// The receiving node may hold a frame for up to 2 s if it does not know the sender yet, and for up to 200 ms if
-  /// earlier frames are missing. This timeout exceeds the sum of the two.
+  /// The receiving node may hold the offer of a link for up to 2 s if it does not know the sender yet. The acceptance
+  /// and the message then take up to 200 ms each. This timeout exceeds the sum.
   static constexpr duration delivery_timeout = std::chrono::seconds{3};
 
  private:

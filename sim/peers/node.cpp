@@ -50,6 +50,7 @@ struct node::process {
   std::uint64_t id;
   prng random;
   std::unique_ptr<cluster::node_core> core;
+  std::unique_ptr<member_links> links;
   std::unique_ptr<receptionist_driver> driver;
   actors local_actors;
 
@@ -63,10 +64,13 @@ struct node::process {
   std::vector<std::function<void(process&)>> deferred;  ///< the actions that were delayed by a pause
   bool is_turn_scheduled{false};
   instant next_tick{instant_never};
+  instant leave_by{instant_never};  ///< set while the node waits for its links before it leaves
   instant last_due_at_node{};
   instant last_due_at_receptionist{};
   receptionist::directory_update held_back;  ///< only for `sabotage::reverses_news`
   std::map<actor_node, instant> joined_at;   ///< only for `sabotage::ignores_newcomers`: when each member was added
+
+  [[nodiscard]] instant next_deadline() const { return std::min(core->next_deadline(), links->next_deadline()); }
 };
 
 node::node(node_index index, environment& env) : index_{index}, host_{index}, name_{name_of(index)}, env_{env} {}
@@ -117,7 +121,6 @@ void node::start() {
   cluster::options settings = env_.settings.node_options;
   settings.name = name_;
   settings.cluster = "site";
-  settings.has_links = false;  // links belong to the core's driver; the world "messages" has them
   for (node_index seed = 0; seed < env_.settings.seeds; ++seed) settings.seeds.push_back(address_of(seed));
   auto new_core =
       cluster::node_core::make(std::move(settings), address_of(host_), incarnation_ms_, proc.random, local_now());
@@ -126,6 +129,7 @@ void node::start() {
     return;
   }
   proc.core = *std::move(new_core);
+  proc.links = std::make_unique<member_links>(*proc.core, [this] { return local_now(); });
   env_.log.line(env_.clock.now(), name_, "starts as {} at {}", proc.core->self().incarnation, host_name_of(host_));
   env_.net.process_started(host_);
   env_.checks.on_started(index_, *proc.core);
@@ -153,6 +157,7 @@ void node::leave() {
   env_.log.line(env_.clock.now(), name_, "is asked to leave");
   feed_core([this](process& proc) {
     if (sabotaged(sabotage::leaves_at_once)) return proc.core->handle_leave(local_now());
+    proc.links->tick();
     proc.core->handle_drain(local_now());
     withdraw_all(proc);
   });
@@ -200,26 +205,38 @@ void node::resume() {
 void node::deliver(const cluster::shared_frame& frame) {
   if (!process_) return;
   env_.log.line(env_.clock.now(), name_, "<- {}", describe_frame(*frame));
-  if (sabotaged(sabotage::ignores_newcomers) && is_from_newcomer(*frame)) return;
-  feed_core([this, frame](process& proc) { proc.core->handle_frame(*frame, {}, local_now()); });
+  feed_core([this, frame](process& proc) {
+    for (const auto& arrived : proc.links->handle_frame(*frame)) deliver_to_actor(arrived);
+  });
 }
 
-bool node::is_from_newcomer(const bytes& frame) const {
-  const auto decoded = cluster::decode_frame(frame);
-  if (!decoded || decoded->header.layer != cluster::channel::actors) return false;
-  const auto found =
-      process_->joined_at.find({std::string{decoded->header.name}, node_incarnation{decoded->header.incarnation}});
+void node::deliver_to_actor(const member_links::delivery& arrived) {
+  if (sabotaged(sabotage::ignores_newcomers) && is_newcomer(arrived.from)) return;
+  env_.checks.on_delivered(index_, arrived.from, arrived.content);
+  if (sabotaged(sabotage::repeats_messages) && env_.random.chance(1, 10)) {
+    env_.checks.on_delivered(index_, arrived.from, arrived.content);
+  }
+}
+
+bool node::is_newcomer(const actor_node& sender) const {
+  const auto found = process_->joined_at.find(sender);
   return found == process_->joined_at.end() || env_.clock.now() - found->second < milliseconds{50};
 }
 
 void node::connection_lost(node_index to_host) {
   env_.log.line(env_.clock.now(), name_, "loses its connection to {}", host_name_of(to_host));
-  feed_core([this, to_host](process& proc) { proc.core->handle_connection_lost(address_of(to_host), local_now()); });
+  feed_core([this, to_host](process& proc) {
+    proc.links->handle_connection_lost(address_of(to_host));
+    proc.core->handle_connection_lost(address_of(to_host), local_now());
+  });
 }
 
 void node::connection_refused(node_index to_host) {
   env_.log.line(env_.clock.now(), name_, "is refused a connection to {}", host_name_of(to_host));
-  feed_core([this, to_host](process& proc) { proc.core->handle_connection_refused(address_of(to_host), local_now()); });
+  feed_core([this, to_host](process& proc) {
+    proc.links->handle_connection_lost(address_of(to_host));
+    proc.core->handle_connection_refused(address_of(to_host), local_now());
+  });
 }
 
 void node::feed_core(std::function<void(process&)> callback) {
@@ -276,6 +293,9 @@ void node::schedule_turn() {
 
 void node::turn() {
   process& proc = *process_;
+  // Poll the links before the core, because they may ask it to offer a link.
+  send(proc.links->poll_frames());
+  leave_if_sent(proc);
   ready effects = proc.core->poll_ready(local_now());
   tamper(effects);
   env_.checks.on_turn(index_, *proc.core, effects);
@@ -291,7 +311,10 @@ void node::turn() {
   const std::uint64_t process_id = proc.id;
   const bool is_ended = proc.core->phase() == phase::ended;
   if (effects.is_drain_over && !is_ended) {
-    post_to_node([this](process& process) { process.core->handle_leave(local_now()); });
+    post_to_node([this](process& process) {
+      process.leave_by = local_now() + process.core->settings().drain_timeout;
+      process.links->tick();
+    });
   }
   apply_effects(effects);
   if (!process_ || process_->id != process_id) return;
@@ -304,14 +327,26 @@ void node::turn() {
   schedule_tick();
 }
 
-void node::apply_effects(const ready& effects) {
-  for (const auto& frame : effects.frames) {
+void node::leave_if_sent(process& proc) {
+  if (proc.leave_by == instant_never || (proc.links->is_sending() && local_now() < proc.leave_by)) return;
+  proc.leave_by = instant_never;
+  proc.core->handle_leave(local_now());
+}
+
+void node::send(const std::vector<cluster::outgoing>& frames) {
+  for (const auto& frame : frames) {
     const node_index to = index_of_address(frame.address);
     env_.log.line(env_.clock.now(), name_, "-> {} {}", host_name_of(to), describe_frame(*frame.content));
     env_.log.add_to_hash(*frame.content);
     if (should_drop(frame)) continue;
     env_.net.send(host_, to, frame.channel, frame.content);
   }
+}
+
+void node::apply_effects(const ready& effects) {
+  process_->links->handle_effects(effects);
+  send(effects.frames);
+  send(process_->links->poll_frames());
   apply_watch_effects(effects);
   if (effects.news.empty()) return;
   if (!sabotaged(sabotage::reverses_news)) {
@@ -353,9 +388,6 @@ void node::tamper(ready& effects) {
       changes.push_back(std::move(revived));
     }
   }
-  if (sabotaged(sabotage::repeats_messages) && !effects.deliveries.empty() && env_.random.chance(1, 10)) {
-    effects.deliveries.push_back(effects.deliveries.back());
-  }
   if (sabotaged(sabotage::ignores_newcomers)) {
     for (const auto& event : effects.events) process_->joined_at.try_emplace(event.node, env_.clock.now());
   }
@@ -373,6 +405,12 @@ void node::tamper_with_watches(ready& effects) {
   if (sabotaged(sabotage::repeats_ends) && !terminations.empty() && env_.random.chance(1, 10)) {
     terminations.push_back(terminations.back());
   }
+  if (sabotaged(sabotage::swallows_confirmations)) {
+    // `ended_heard` confirms the report that a watched actor has ended.
+    std::erase_if(effects.link_controls, [](const cluster::link_control& control) {
+      return std::holds_alternative<cluster::ended_heard>(cluster::decode_actor_envelope(control.envelope)->message);
+    });
+  }
   if (sabotaged(sabotage::ends_the_unreachable)) {
     for (const auto& event : effects.events) {
       if (event.kind != cluster::member_event_kind::unreachable) continue;
@@ -384,19 +422,14 @@ void node::tamper_with_watches(ready& effects) {
 }
 
 bool node::should_drop(const cluster::outgoing& frame) const {
-  if (sabotaged(sabotage::swallows_gossip)) {
-    return frame.channel == cluster::channel::gossip && index_of_address(frame.address) == 0;
-  }
-  if (!sabotaged(sabotage::swallows_confirmations) || frame.channel != cluster::channel::actors) return false;
-  const auto envelope = cluster::decode_actor_envelope(cluster::decode_frame(*frame.content)->payload);
-  // `ended_heard` confirms the report that a watched actor has ended.
-  return envelope && std::holds_alternative<cluster::ended_heard>(envelope->message);
+  return sabotaged(sabotage::swallows_gossip) && frame.channel == cluster::channel::gossip &&
+         index_of_address(frame.address) == 0;
 }
 
 void node::schedule_tick() {
   if (!process_ || is_paused_) return;
   process& proc = *process_;
-  const instant due = proc.core->next_deadline();
+  const instant due = proc.next_deadline();
   if (due == instant_never) return;
   // If the process's clock runs slow, wait longer, so that the tick is never early on that clock.
   const duration remaining = std::max(due - local_now(), duration{0});
@@ -409,7 +442,7 @@ void node::schedule_tick() {
     if (!process_ || process_->id != process_id || process_->next_tick != tick_time) return;
     process_->next_tick = instant_never;
     if (is_paused_) return;
-    if (process_->core->next_deadline() <= local_now()) {
+    if (process_->next_deadline() <= local_now()) {
       feed_core([this](process& process) { process.core->handle_tick(local_now()); });
     } else {
       schedule_tick();
@@ -465,7 +498,7 @@ void node::tell(process& sender, const actor_address& target, std::uint64_t numb
   for (auto octet = content.rbegin(); octet != content.rend(); ++octet, number >>= 8U) {
     *octet = static_cast<std::uint8_t>(number);
   }
-  sender.core->actors().tell(target, "sim.numbered", std::move(content));
+  sender.links->tell(target, content);
 }
 
 void node::tell_by_listing(const any_key& key, const std::string& name) {
@@ -489,8 +522,7 @@ void node::tell_listed(const actor_address& target) {
 bool node::has_lossless_link(node_index other_host) const {
   const links& net_links = env_.net.all_links();
   return !net_links.is_cut(host_, other_host) && !net_links.is_cut(other_host, host_) &&
-         net_links.quality().lost_per_thousand == 0 &&
-         net_links.quality().delay_max < env_.settings.node_options.gap_timeout;
+         net_links.quality().lost_per_thousand == 0 && net_links.quality().delay_max < milliseconds{200};
 }
 
 void node::watch(const actor_address& target) {

@@ -11,6 +11,7 @@
 #include "muster/testing/scheduler.hpp"
 #include "sim/peers/actors.hpp"
 #include "sim/peers/checker.hpp"
+#include "sim/peers/member_links.hpp"
 #include "sim/peers/network.hpp"
 #include "sim/peers/receptionist_driver.hpp"
 #include "sim/peers/scenario.hpp"
@@ -101,20 +102,24 @@ class node {
   void turn();
   void schedule_tick();
   void apply_effects(const cluster::ready& effects);
+  void send(const std::vector<cluster::outgoing>& frames);
   void apply_watch_effects(const cluster::ready& effects);
   void report_actor_end(const cluster::actor_key& key);
   /// Corrupts the effects if `env_.defect` asks for it, to prove that the checker notices.
   void tamper(cluster::ready& effects);
   void tamper_with_watches(cluster::ready& effects);
   [[nodiscard]] bool should_drop(const cluster::outgoing& frame) const;
-  /// Whether the frame is an actor message from a non-member or a very new member.
-  [[nodiscard]] bool is_from_newcomer(const bytes& frame) const;
+  void deliver_to_actor(const member_links::delivery& arrived);
+  /// Whether the node is a very new member.
+  [[nodiscard]] bool is_newcomer(const actor_node& sender) const;
+  /// Leaves the cluster once the links have sent their messages, or the wait for that has timed out.
+  void leave_if_sent(process& proc);
   void end_receptionist_turn();
   /// Sends a message to `target`, like a caller that has just found `target` in a listing of the receptionist.
   void tell_listed(const actor_address& target);
   static void tell(process& sender, const actor_address& target, std::uint64_t number);
   void withdraw_all(process& proc);
-  /// Whether the link is now uncut in both directions, drops no frames, and delays them by less than `gap_timeout`.
+  /// Whether the link is now uncut in both directions, drops no frames, and delays them by less than 200 ms.
   [[nodiscard]] bool has_lossless_link(node_index other_host) const;
   void apply_change(const receptionist_driver::registration_change& change);
   /// `host_answers` is true if the machine stays up. Peers then see broken and refused connections instead of silence.

@@ -175,8 +175,7 @@ void recovery::run() {
 
 void recovery::send_during_leave() {
   run_.checks().messages().on_settled();
-  // Messages lost during the faults have left gaps in the sequence numbers. Send one message between each pair of
-  // nodes, so that the receiver notices the gap now and stops waiting for the lost messages after `gap_timeout`.
+  // Send one message between each pair of nodes, to check that the faults have left every link usable.
   for (node_index to = 0; to < run_.size(); ++to) {
     const auto registrations = run_.at(to).driver()->own_registrations();
     for (node_index from = 0; from < run_.size() && !registrations.empty(); ++from) {

@@ -34,9 +34,9 @@ enum class sabotage : std::uint8_t {
   repeats_ends,            ///< the end of a watched actor is reported twice
   ends_the_unreachable,    ///< actors are reported as terminated because their node is unreachable
   forgets_unwatches,       ///< a cancelled watch stays active
-  swallows_confirmations,  ///< the network drops all acknowledgements of "the watched actor has ended"
+  swallows_confirmations,  ///< a node drops its acknowledgements of "the watched actor has ended"
   confuses_addresses,      ///< a member is reported with another member's address
-  ignores_newcomers,       ///< a node drops actor messages from nodes that are unknown or have just joined
+  ignores_newcomers,       ///< a node drops actor messages from nodes that have just joined
   leaves_at_once,          ///< a leaving node does not wait for messages in flight
   trusts_shared_address,   ///< the caller itself or a closed port at the shared endpoint counts as a refusal
 };

@@ -70,7 +70,6 @@ void fleet::join(process& target) {
   settings.cluster = "sim";
   settings.seeds = seeds_;
   settings.rejoin = run_.rejoins;
-  settings.has_links = run_.has_links;
   if (run_.has_arbiter()) settings.arbiter_lease = run_.arbiter_lease;
   settings.roles = workload_.roles_of(target);
   settings.membership.keep_majority = run_.keeps_majority;

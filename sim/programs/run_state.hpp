@@ -42,7 +42,6 @@ struct run_state {
   bool rejoins{false};             ///< the value of the nodes' option `rejoin`; without it the fleet joins them again
   bool has_pods{false};            ///< the seeds are DNS names, and a machine's replacement has a new name and address
   bool has_listed_seeds{false};    ///< the only seed is a service, whose instances an agent lists
-  bool has_links{true};            ///< the value of the nodes' option `has_links`
   bool pauses_stop_clocks{false};  ///< a deliberate defect: the clock of a paused process stands still
   duration arbiter_lease{0};       ///< 0 without an arbiter
   std::uint64_t bytes_per_second{0};  ///< of each line between two nodes; 0: no limit

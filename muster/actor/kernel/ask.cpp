@@ -57,12 +57,6 @@ void pending_ask::handle_sent(tell_outcome outcome) {
 
 void pending_ask::forget_ask::operator()(pending_ask* ask) const noexcept { ask->kernel_.asks().remove(*ask); }
 
-bool pending_ask::asks_key(std::string_view key_path, std::string_view request_name) const {
-  const message_type* const type = request_type_;
-  return type != nullptr && type->name == request_name && target_ && target_->stands_for_key() &&
-         target_->path() == key_path;
-}
-
 /// Decodes a remote answer in the asker's turn, so that the answer stays in order with its sender's other messages.
 class pending_ask::answer_signal final : public envelope {
  public:

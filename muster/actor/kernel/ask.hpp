@@ -52,9 +52,6 @@ class pending_ask : public endpoint, public short_lived {
   void begin();
   [[nodiscard]] const timer_key& timer() const noexcept { return timer_; }
   [[nodiscard]] request_record& record() const noexcept { return *record_; }
-  void set_request_type(const message_type& type) noexcept { request_type_.store(&type, std::memory_order_release); }
-  /// True if the target is the singleton or entity with this path, and the request has this `message_name`.
-  [[nodiscard]] bool asks_key(std::string_view key_path, std::string_view request_name) const;
   /// Fails the ask unless its target has accepted the request.
   void handle_sent(tell_outcome outcome);
   /// Fails the ask with this error, unless it has already ended or a remote answer is queued for decoding.
@@ -117,7 +114,6 @@ class pending_ask : public endpoint, public short_lived {
   const request_ptr record_;
   const timer_key timer_;
   cell* const asker_;
-  std::atomic<const message_type*> request_type_{nullptr};
   std::atomic<bool> has_ended_{false};
   std::atomic<bool> is_answer_queued_{false};
   std::atomic<std::int64_t> holders_{1};  ///< the holders of `reply_to`; at first only the local `reply_endpoint`
@@ -243,7 +239,6 @@ void ask(const std::shared_ptr<kernel_state>& kernel, const actor_ref<Request>& 
     request.time = pending->record().time;
     pending->record().handled_type = &type_of<decltype(Request::content)>;
   }
-  pending->set_request_type(held_type(request));
   pending->handle_sent(target ? refs::tell(target, std::move(request), {on_refusal::report, &pending->record()})
                               : tell_outcome::stopped);
 }

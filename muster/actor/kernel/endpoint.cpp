@@ -1,6 +1,7 @@
 #include "muster/actor/kernel/endpoint.hpp"
 
 #include "muster/actor/kernel/kernel_state.hpp"
+#include "muster/actor/kernel/rejection.hpp"
 #include "muster/base/invariant.hpp"
 
 namespace muster::actor_kernel {
@@ -36,6 +37,7 @@ std::string cause_of(tell_outcome outcome, const endpoint& to) {
     case tell_outcome::unsendable:
       return "its type needs a message_name and serialisable members; a member such as a JSON value needs a "
              "muster::codec";
+    case tell_outcome::incompatible: return old_member_refusal(to.node()).message;
     default: return {};
   }
 }
@@ -67,6 +69,7 @@ std::unexpected<error> refusal_of(tell_outcome outcome, const endpoint& to) {
           to.address(), to.kernel().node().name);
     case tell_outcome::overloaded:
       return fail(errc::limit_exceeded, "{} is overloaded and rejected the request; try again later", to.address());
+    case tell_outcome::incompatible: return fail(old_member_refusal(to.node()));
     case tell_outcome::unreachable:
       return fail(errc::unavailable, "the node of {} cannot be reached now", to.address());
   }

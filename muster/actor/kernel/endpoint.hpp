@@ -35,12 +35,13 @@ using endpoint_ptr = boost::intrusive_ptr<endpoint>;
 /// The immediate outcome of a send. An accepted message is still lost if the actor stops before handling it.
 enum class tell_outcome : std::uint8_t {
   accepted,
-  full,         ///< the mailbox, or the send queue to the node, is full
-  stopped,      ///< the actor has stopped
-  unreachable,  ///< the actor's node cannot be reached
-  unsendable,   ///< messages of this type cannot leave the process
-  too_large,    ///< the message is too large to send to another node
-  overloaded,   ///< the request would probably expire before it is answered
+  full,          ///< the mailbox, or the send queue to the node, is full
+  stopped,       ///< the actor has stopped
+  unreachable,   ///< the actor's node cannot be reached
+  unsendable,    ///< messages of this type cannot leave the process
+  too_large,     ///< the message is too large to send to another node
+  overloaded,    ///< the request would probably expire before it is answered
+  incompatible,  ///< the actor's node runs a release that is too old; see `old_member_refusal`
 };
 /// Whether a refused message becomes a dead letter or is only reported to the sender.
 enum class on_refusal : std::uint8_t { dead_letter, report };

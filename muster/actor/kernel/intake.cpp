@@ -65,7 +65,7 @@ bool intake::try_take(const request_ptr& request) {
 }
 
 bool intake::admit_call(const request_time& time, const message_type& type, const any_ref& reply_to) {
-  // Nodes of release 0.4.0 send no `request_record`, so create one from the start and deadline in the message.
+  // A record is optional on the wire, and a malformed one is dropped. Then use the start and deadline in the message.
   if (!owner_.work().request) owner_.work().request = new request_record{/*ask_number=*/0, time, /*ask_depth=*/0};
   const auto refusal = admission_.judge(*owner_.work().request, type, owner_.executor());
   if (!refusal) return true;
@@ -80,7 +80,6 @@ bool intake::admit_call(const request_time& time, const message_type& type, cons
 void intake::reject_leftover(envelope& item) noexcept {
   record_refusal(owner_, request_outcome::stopped);
   reject(*owner_.shared_kernel(), owner_, item, dead_letter_reason::stopped);
-  item.handle_discarded(owner_);
 }
 
 bool intake::takes_messages() const noexcept {

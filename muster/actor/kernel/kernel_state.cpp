@@ -94,13 +94,6 @@ void kernel_state::handle_unreachable(const actor_node& unreachable_node) {
             {errc::unavailable, fmt::format("the node '{}' cannot be reached now", unreachable_node.name)});
 }
 
-void kernel_state::handle_unreadable(std::string_view key_path, std::string_view request_name) {
-  fail_asks([&](const pending_ask& pending) { return pending.asks_key(key_path, request_name); },
-            {errc::incompatible, fmt::format("the node that hosts {} cannot read a request '{}'; check that both nodes "
-                                             "have compatible definitions of this type",
-                                             key_path, request_name)});
-}
-
 void kernel_state::add_mount(std::string prefix, std::weak_ptr<mount> handler) {
   mounts_.with([&](auto& mounts) { mounts.emplace_back(std::move(prefix), std::move(handler)); });
 }

@@ -95,9 +95,6 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   void handle_ended(cell& stopped);
   /// Fails all asks to actors on that node.
   void handle_unreachable(const actor_node& unreachable_node);
-  /// Fails all asks with this request type to the singleton or entity at `key_path`. Called when its host cannot decode
-  /// that type.
-  void handle_unreadable(std::string_view key_path, std::string_view request_name);
   /// Lets `handler` supply the endpoints for all paths that begin with `prefix`. For example, with the prefix
   /// "/system/entities/cart/", `find("/system/entities/cart/42", any_incarnation)` returns `handler`'s `find("42")`.
   /// A search for a specific incarnation ignores mounts.

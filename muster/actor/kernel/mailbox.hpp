@@ -35,9 +35,6 @@ class envelope : public short_lived {
   /// True for an internal signal that skips ahead of the messages that are waiting for the actor's coroutines to end.
   [[nodiscard]] virtual bool overtakes(const cell& /*to*/) const noexcept { return false; }
 
-  /// Called when the receiver has stopped and will not handle this message.
-  virtual void handle_discarded(const cell& /*receiver*/) {}
-
   envelope* next{nullptr};
   request_ptr request;  ///< null unless the message is the request of an ask
   trace_ptr trace;      ///< the sender's trace, or null

@@ -1,6 +1,7 @@
 #include "muster/actor/kernel/rejection.hpp"
 
 #include "muster/actor/kernel/kernel_state.hpp"
+#include "muster/base/release.hpp"
 
 namespace muster::actor_kernel {
 
@@ -30,6 +31,8 @@ error error_of(dead_letter_reason reason, const endpoint& to, std::string_view t
   }
   return to_result(tell_outcome::unreachable, to).error();
 }
+
+error old_member_refusal(const actor_node& member) { return old_peer_refusal(member.name, "0.5.0 or earlier"); }
 
 void fail_request(kernel_state& kernel, const request_record& request, const error& cause, delivery_status status) {
   if (request.origin) {

@@ -17,6 +17,9 @@ namespace muster::actor_kernel {
 [[nodiscard]] error error_of(dead_letter_reason reason, const endpoint& to, std::string_view type_name,
                              std::string_view cause = {});
 
+/// The error for a cluster member whose release is too old for a link.
+[[nodiscard]] error old_member_refusal(const actor_node& member);
+
 /// Fails the request's ask, whether the asker is local or remote.
 void fail_request(kernel_state& kernel, const request_record& request, const error& cause, delivery_status status);
 

@@ -129,7 +129,6 @@ void node_core::handle_frame(byte_view frame, std::string_view authenticated_nam
   }
   switch (header.layer) {
     case channel::membership:
-      if (!screen_handshake(decoded->payload, now)) return;
       return participant_->handle_message(decoded->payload, authenticated_name.empty() ? "" : header.name, now);
     case channel::gossip: handle_gossip(*decoded, now); return;
     case channel::actors: handle_actors(*decoded, now); return;
@@ -191,18 +190,6 @@ void node_core::handle_connection_accepted(std::string_view address, instant now
 
 void node_core::set_may_form_cluster(bool is_allowed) {
   if (phase_ != phase::ended) participant_->set_may_form_cluster(is_allowed);
-}
-
-void node_core::handle_frame_lost(std::string_view address, byte_view frame) {
-  const auto decoded = decode_frame(frame);
-  const auto envelope = decoded ? decode_actor_envelope(decoded->payload) : fail(decoded.error());
-  const auto* const lost = envelope ? std::get_if<tell>(&envelope->message) : nullptr;
-  if (lost == nullptr) return;
-  // If the receiver is no longer a member, its name is unknown, so use its address instead.
-  const membership::member_ptr receiver = phase_ == phase::ended ? nullptr : participant_->find_at(address);
-  const actor_node node{receiver ? receiver->name : std::string{address}, node_incarnation{envelope->to}};
-  out_.lost_messages.push_back(
-      {{node, lost->to.path, actor_incarnation{lost->to.incarnation}}, dead_letter_reason::unreachable, lost->name});
 }
 
 void node_core::log_offence(std::string_view offence, std::string_view offender, std::string_view reason) {
@@ -289,10 +276,6 @@ void node_core::handle_watch(const death_watch& watcher, instant now) {
   actors_.watch(watcher, is_gone, now);
 }
 
-void node_core::handle_refused(const actor_address& recipient) {
-  out_.lost_messages.push_back({recipient, dead_letter_reason::mailbox_full});
-}
-
 // --- from the links ---
 
 void node_core::handle_link_control(const actor_node& peer, byte_view envelope, instant now) {
@@ -340,7 +323,7 @@ std::shared_ptr<const member_snapshot> node_core::members() const {
   out->phase = phase_;
   out->why_ended = end_reason_;
   out->serves = serves_ && phase_ != phase::ended;
-  out->will_rejoin = options_.rejoin && !end_reason_.empty() && !has_lost_name_;
+  out->will_rejoin = options_.rejoin && !end_reason_.empty() && may_rejoin_;
   out->view = view();
   out->members.reserve(peers_.size() + 1);
   peers_.for_each([&](const known_node& peer) {

@@ -51,7 +51,7 @@ struct node_counters {
 ///     wake_at(core.next_deadline());              // then handle_tick
 ///
 /// Invariants:
-/// - every visible registration, delivery and watch belongs to an incarnation that is a member;
+/// - every visible registration and watch belongs to an incarnation that is a member;
 /// - when a node ends, each watch on one of its actors yields exactly one `terminated`;
 /// - all input is bounded, checked and counted, and each kind of bad input is logged once per sender.
 class node_core {
@@ -73,9 +73,6 @@ class node_core {
   void handle_connection_accepted(std::string_view address, instant now);
   /// Sets whether this node may start a new cluster. If it may not, it keeps contacting its seeds until one answers.
   void set_may_form_cluster(bool is_allowed);
-  /// Handles an outgoing frame that was never sent. If it carries an actor's message, that message becomes a dead
-  /// letter.
-  void handle_frame_lost(std::string_view address, byte_view frame);
 
   // --- from the driver ---
 
@@ -127,13 +124,10 @@ class node_core {
 
   // --- from this node's actors ---
 
-  /// The component that handles remote messages and watches. Pass it directly any inputs that do not depend on
+  /// The component that agrees on links and handles watches. Pass it directly any inputs that do not depend on
   /// membership; `poll_ready` returns their effects.
   [[nodiscard]] remote_actors& actors() noexcept { return actors_; }
   void handle_watch(const death_watch& watcher, instant now);
-  /// Reports a dead letter after the transport has refused a frame from `ready::frames` that carried a message for
-  /// `recipient`.
-  void handle_refused(const actor_address& recipient);
 
   // --- from the links ---
 
@@ -186,9 +180,6 @@ class node_core {
                                                instant now);
 
   // Input.
-  /// Keeps a node whose name is derived from its certificate from joining a cluster with a member before 0.6.0.
-  /// Returns false if the handshake in `payload` must not be passed on to the membership protocol.
-  [[nodiscard]] bool screen_handshake(byte_view payload, instant now);
   void handle_gossip(const frame_view& frame, instant now);
   void handle_actors(const frame_view& frame, instant now);
   /// Returns the member that sent the frame, or null for a non-member. If the sender may be about to become a member,
@@ -204,18 +195,16 @@ class node_core {
   void report_drain_over();
   void warn_of_lost_messages();
   void poll_membership(instant now);
-  /// Finds out whether a seed runs a release before 0.6.0, by sending a probe that only such a release answers.
-  void probe_release(const std::string& seed);
   void poll_gathering(instant now);
   /// Collects the effects of the gossip protocol. Returns true if they forced this node to rejoin.
   bool poll_gossip(instant now);
   void poll_actors(instant now);
-  void send(const std::string& to_address, channel channel, const shared_frame& frame,
-            std::optional<actor_address> recipient = {});
+  /// Logs that the member's release is too old. A node that is joining for the first time also ends.
+  void report_old_member(const actor_node& member, instant now);
+  void send(const std::string& to_address, channel channel, const shared_frame& frame);
   /// Sends a gossip or actor frame, which a peer accepts only from a member. If the peer may not know this node yet,
   /// first sends a membership message that introduces this node, on the same connection.
-  void send_to_member(const known_node& to, channel channel, const shared_frame& frame,
-                      std::optional<actor_address> recipient = {});
+  void send_to_member(const known_node& to, channel channel, const shared_frame& frame);
   [[nodiscard]] shared_frame make_frame(channel layer, byte_view payload) const;
 
   // Members.
@@ -272,7 +261,9 @@ class node_core {
   std::set<actor_node> departing_;  ///< former members that have not been reported as gone yet
   /// When gossip next applies a part of a large change; see `gossip::replicator::do_slice`.
   instant next_slice_at_{instant_never};
-  bool has_lost_name_{false};
+  bool may_rejoin_{true};  ///< false if joining again cannot help
+  /// Until when the members that this node has met during its first join may still answer its offers of links.
+  instant join_answers_until_{instant::min()};
   early_frames early_frames_;  ///< frames whose sender is not a member yet
   /// The connections that `send_to_member` has used during the current `poll_ready`. This keeps it from introducing
   /// this node twice on one connection.

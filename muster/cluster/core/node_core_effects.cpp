@@ -6,9 +6,9 @@
 
 #include <fmt/ranges.h>
 
+#include "muster/actor/kernel/rejection.hpp"
 #include "muster/cluster/core/node_core.hpp"
 #include "muster/cluster/identity.hpp"
-#include "muster/cluster/node_names.hpp"
 #include "muster/gossip/message_codec.hpp"
 
 namespace muster::cluster {
@@ -120,22 +120,20 @@ shared_frame node_core::make_frame(channel layer, byte_view payload) const {
       payload));
 }
 
-void node_core::send(const std::string& to_address, channel channel, const shared_frame& frame,
-                     std::optional<actor_address> recipient) {
+void node_core::send(const std::string& to_address, channel channel, const shared_frame& frame) {
   ++counters_.frames_sent;
   counters_.bytes_sent += frame->size();
   if (channel == channel::gossip) counters_.gossip_bytes_sent += frame->size();
-  out_.frames.push_back({to_address, channel, frame, std::move(recipient)});
+  out_.frames.push_back({to_address, channel, frame});
 }
 
-void node_core::send_to_member(const known_node& to, channel channel, const shared_frame& frame,
-                               std::optional<actor_address> recipient) {
+void node_core::send_to_member(const known_node& to, channel channel, const shared_frame& frame) {
   if (introduced_.emplace(&to, channel).second) {
     if (const bytes introduction = participant_->introduction_to(*to.member); !introduction.empty()) {
       send(to.address(), channel, make_frame(channel::membership, introduction));
     }
   }
-  send(to.address(), channel, frame, std::move(recipient));
+  send(to.address(), channel, frame);
 }
 
 void node_core::poll_membership(instant now) {
@@ -146,7 +144,6 @@ void node_core::poll_membership(instant now) {
       // Member tables use the gossip channel, so that they do not delay the pings that detect failures.
       const channel channel = message.kind == membership::traffic::bulk ? channel::gossip : channel::membership;
       send(message.destination(), channel, make_frame(channel::membership, message.content));
-      if (phase_ == phase::joining && !message.to && is_derived_name(self_.name)) probe_release(message.address);
     }
     for (const auto& event : effects.events) {
       handle_member_event(event, now);
@@ -175,7 +172,7 @@ void node_core::poll_membership(instant now) {
     } else if (effects.must_leave) {
       end(*std::move(effects.must_leave), now);
     } else if (effects.replaced) {
-      has_lost_name_ = true;
+      may_rejoin_ = false;
       end(*std::move(effects.replaced), now);
     } else if (effects.rejoin) {
       rejoin(effects.rejoin->above.value(), std::move(effects.rejoin->seeds), effects.rejoin->invited_by,
@@ -238,24 +235,15 @@ bool node_core::poll_gossip(instant now) {
 
 void node_core::poll_actors(instant now) {
   remote_actors::effects effects = actors_.take_effects();
-  out_.frames.reserve(out_.frames.size() + effects.payloads.size());
-  out_.deliveries.reserve(out_.deliveries.size() + effects.deliveries.size());
-  for (auto& payload : effects.payloads) {
+  for (const auto& payload : effects.payloads) {
     if (const known_node* const to = peers_.find(payload.to)) {
-      if (payload.recipient) {
-        last_sent_ = now;
-        if (drain_) drain_->handle_sent(now);
-      }
-      send_to_member(*to, channel::actors, make_frame(channel::actors, payload.payload), std::move(payload.recipient));
+      send_to_member(*to, channel::actors, make_frame(channel::actors, payload.payload));
     }
   }
   std::ranges::move(effects.link_decisions, std::back_inserter(out_.link_decisions));
   std::ranges::move(effects.link_controls, std::back_inserter(out_.link_controls));
-  std::ranges::move(effects.deliveries, std::back_inserter(out_.deliveries));
   std::ranges::move(effects.watches, std::back_inserter(out_.watches));
-  std::ranges::move(effects.stops, std::back_inserter(out_.stops));
   std::ranges::move(effects.terminated, std::back_inserter(out_.terminated));
-  std::ranges::move(effects.lost_messages, std::back_inserter(out_.lost_messages));
   for (const auto& [node, setting] : effects.differing_settings) {
     out_.log.push_back(event{severity::warning, "settings_differ"}
                            .with("node", self_.name)
@@ -274,6 +262,19 @@ void node_core::poll_actors(instant now) {
                             "further watches immediately report their actors as terminated",
                             options_.watches_per_node_max));
   }
+  for (const actor_node& member : effects.refused) report_old_member(member, now);
+}
+
+void node_core::report_old_member(const actor_node& member, instant now) {
+  std::string reason = actor_kernel::old_member_refusal(member).message;
+  out_.log.push_back(event{severity::error, "member_too_old"}
+                         .with("node", self_.name)
+                         .with("member", member.name)
+                         .with("message", reason));
+  // A node that has already been a member keeps running, because no operator is watching its rejoin.
+  if (phase_ == phase::ended || counters_.rejoins != 0 || now >= join_answers_until_) return;
+  may_rejoin_ = false;
+  handle_abort(std::move(reason), now);
 }
 
 // --- members ---
@@ -324,6 +325,10 @@ void node_core::handle_member_up(const membership::member_ptr& member, instant n
   gossip_->handle_member_up(peer->origin, now);
   actors_.handle_node_up(peer->node, now);
   if (links_eagerly()) actors_.offer_link(peer->node, now);
+  // The gathering does not wait for the answer, so the join counts as incomplete for a little longer.
+  if (options_.membership.has_just_started && !gathering_.is_done()) {
+    join_answers_until_ = now + options_.gather_timeout;
+  }
   for (const early_frames::entry& entry : early_frames_.take(peer->node)) {
     const frame_view frame{.header = {.layer = entry.layer,
                                       .cluster = cluster_key_,
@@ -417,7 +422,7 @@ void node_core::remove_peer(std::string_view name, member_event_kind kind, insta
   const known_node_ptr peer = take_peer(name, kind);
   gossip_->forget(peer->origin, now);
   report_departures();
-  actors_.handle_node_removed(peer->node, now);
+  actors_.handle_node_removed(peer->node);
 }
 
 known_node_ptr node_core::take_peer(std::string_view name, member_event_kind kind) {
@@ -500,9 +505,7 @@ void node_core::rejoin(std::uint64_t refused_incarnation, std::vector<std::strin
   set_serves(/*serves=*/true);
   gathering_ = {options_, address_, now};
   out_.news.view = view();
-  actors_.flush_inboxes(now);
-  // The outgoing actor messages have sequence numbers of the old incarnation. Send them before `self_` changes, so that
-  // their frames name the old incarnation too.
+  // Send the pending offers and acceptances before `self_` changes, because they are for the old incarnation's links.
   poll_actors(now);
   out_.link_controls.clear();  // drop the unsent watch messages, because the old incarnation's links are closing
   self_.incarnation = node_incarnation{next.value()};

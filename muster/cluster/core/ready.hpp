@@ -23,21 +23,6 @@ struct outgoing {
   std::string address;
   cluster::channel channel{};
   shared_frame content;
-  /// The receiving actor, if the frame carries an actor's message. If the transport refuses the frame, pass this
-  /// value to `node_core::handle_refused`.
-  std::optional<actor_address> recipient{};
-};
-
-/// A message for a local actor. Report a failure with `remote_actors::handle_undelivered`.
-struct delivery {
-  actor_node from;
-  tell message;  ///< its `to` is an actor of this node
-};
-
-/// A remote request to stop a local actor.
-struct local_stop {
-  actor_key target;
-  stop_when when{};
 };
 
 /// Tells the caller to start (`is_wanted`) or stop watching a local actor on behalf of other nodes. Report the actor's
@@ -52,26 +37,18 @@ struct lost_message {
   actor_address to;
   dead_letter_reason reason{};
   std::string name{};  ///< the `message_name` of the message's type; empty if unknown
-  /// The numbers of the asks that may be waiting for an answer to this message; used only if `request` is null. Nullopt
-  /// means that they are unknown, because the receiving node does not support links.
-  std::optional<std::vector<std::uint64_t>> asks{};
-  bool is_reported{false};  ///< the dead letter has already been published
+  /// The numbers of the asks that may be waiting for an answer to this message; used only if `request` is null.
+  std::vector<std::uint64_t> asks{};
   actor_kernel::request_ptr request{};
   std::string cause{};  ///< why the receiving node has rejected the content; may be empty
 };
 
 [[nodiscard]] dead_letter_reason reason_of(delivery_failure failure) noexcept;
 
-/// How old a peer's release is. A `current` peer runs 0.6.0 or later. Unlike an `old` peer, it supports guests and node
-/// names derived from certificates.
-enum class peer_release : std::uint8_t { unknown, old, current };
-
-/// Reports whether a peer supports links, once this node has found out.
+/// Reports that this node and a peer have agreed on a link, or that the peer's release is too old for one.
 struct link_decision {
   actor_node node;
-  bool has_links{false};
-  bool has_records{false};
-  peer_release release{peer_release::unknown};
+  bool is_refused{false};
 };
 
 /// An encoded `actor_envelope` to send over the link to a peer.
@@ -100,18 +77,14 @@ struct member_link {
 };
 
 /// The next steps for the caller of `node_core`, in the order of the fields. This order ensures that the actor system
-/// learns this node's new incarnation before frames use it, and that a watcher gets a remote actor's messages before
-/// its `terminated`.
+/// learns this node's new incarnation before frames use it.
 struct ready {
   std::optional<actor_node> new_identity;  ///< set at the start and after a rejoin; pass it to `actor_system::set_node`
   std::vector<outgoing> frames;
   std::vector<link_decision> link_decisions;
   std::vector<link_control> link_controls;
-  std::vector<delivery> deliveries;
   std::vector<local_watch> watches;
-  std::vector<local_stop> stops;
   std::vector<death_watch> terminated;  ///< watches that have ended; each appears only once
-  std::vector<lost_message> lost_messages;
   registration_news news;
   std::vector<member_event> events;
   /// The members that have just stopped answering this node, although they still answer others. If there are any,
@@ -124,9 +97,8 @@ struct ready {
   bool is_drain_over{false};
 
   [[nodiscard]] bool empty() const noexcept {
-    return !new_identity && frames.empty() && link_decisions.empty() && link_controls.empty() && deliveries.empty() &&
-           watches.empty() && stops.empty() && terminated.empty() && lost_messages.empty() && news.empty() &&
-           events.empty() && !members_changed && log.empty() && !is_drain_over;
+    return !new_identity && frames.empty() && link_decisions.empty() && link_controls.empty() && watches.empty() &&
+           terminated.empty() && news.empty() && events.empty() && !members_changed && log.empty() && !is_drain_over;
   }
 };
 

@@ -52,7 +52,7 @@ void remote_actors::handle_node_up(const actor_node& node, instant now) {
     }
   }
   terminate_pending_before(node);
-  // Erase the message and watch state for earlier incarnations of `node`, which can no longer return.
+  // Erase the link and watch state for earlier incarnations of `node`, which can no longer return.
   conversations_.erase(conversations_.lower_bound({node.name, node_incarnation{0}}), conversations_.lower_bound(node));
   if (had_conversation) retry(peer, now);
 }
@@ -62,9 +62,9 @@ remote_actors::conversations::iterator remote_actors::conversation_with(const ac
   // returns, and such an entry must not be used.
   const std::optional<bool> reachability = reachability_of_(node);
   if (!reachability) return conversations_.end();
-  const auto [peer, is_new] = conversations_.try_emplace(node, options_);
+  const auto [peer, is_new] = conversations_.try_emplace(node);
   if (is_new) peer->second.is_reachable = *reachability;
-  if (is_new && (is_guest_name(node.name) || is_guest_name(self_.name))) peer->second.kind = peer_kind::with_links;
+  if (is_new && (is_guest_name(node.name) || is_guest_name(self_.name))) peer->second.link = link_state::agreed;
   return peer;
 }
 
@@ -75,14 +75,11 @@ void remote_actors::handle_node_unreachable(const actor_node& node) {
   }
 }
 
-void remote_actors::handle_node_removed(const actor_node& node, instant now) {
+void remote_actors::handle_node_removed(const actor_node& node) {
   // Add 1 to the incarnation, so that the pending watches on `node` itself end too.
   terminate_pending_before({node.name, node_incarnation{node.incarnation.value() + 1}});
   const auto peer = conversations_.find(node);
   if (peer == conversations_.end()) return;
-  flush_inbox(peer, now);
-  counters_.duplicates += peer->second.inbox.counters().duplicates;
-  counters_.skipped += peer->second.inbox.counters().skipped;
   end_watches(node, peer->second);
   conversations_.erase(peer);
 }
@@ -90,8 +87,7 @@ void remote_actors::handle_node_removed(const actor_node& node, instant now) {
 void remote_actors::handle_node_dropped(const actor_node& node) {
   if (const auto peer = conversations_.find(node); peer != conversations_.end()) {
     end_watches(node, peer->second);
-    // Forget whether the node supports links, so that a new link is negotiated if it returns.
-    if (options_.has_links) peer->second.kind = peer_kind::unknown;
+    peer->second.link = link_state::undecided;  // a new link is negotiated if the node returns
     peer->second.is_reachable = false;
     peer->second.retry_at = instant_never;
   }
@@ -111,30 +107,13 @@ void remote_actors::end_watches(const actor_node& node, conversation& peer_state
   drop_incoming_watches(node, peer_state);
 }
 
-void remote_actors::flush_inboxes(instant now) {
-  for (auto peer = conversations_.begin(); peer != conversations_.end(); ++peer) {
-    flush_inbox(peer, now);
-  }
-}
-
-void remote_actors::flush_inbox(conversations::iterator peer, instant now) {
-  std::vector<actor_message> messages;
-  peer->second.inbox.flush(messages);
-  for (actor_message& message : messages) {
-    dispatch(peer, message, now);
-  }
-}
-
 void remote_actors::handle_new_incarnation(actor_node self) {
   self_ = std::move(self);
   for (auto& [peer, peer_state] : conversations_) {
     drop_incoming_watches(peer, peer_state);
     peer_state.last_sequence = 0;
-    if (options_.has_links) peer_state.kind = peer_kind::unknown;
+    peer_state.link = link_state::undecided;
     peer_state.is_offering = true;
-    counters_.duplicates += peer_state.inbox.counters().duplicates;
-    counters_.skipped += peer_state.inbox.counters().skipped;
-    peer_state.inbox.reset();
     std::erase_if(peer_state.watches, [](const auto& entry) { return !entry.second.is_wanted; });
     peer_state.unconfirmed.clear();
     for (const auto& [target, state] : peer_state.watches) {
@@ -148,17 +127,6 @@ void remote_actors::handle_new_incarnation(actor_node self) {
 }
 
 // --- from this node's actors ---
-
-bool remote_actors::tell(const actor_address& to, std::string_view name, bytes content) {
-  const auto peer = conversation_with(to.node);
-  if (peer == conversations_.end()) {
-    out_.lost_messages.push_back({to, dead_letter_reason::unreachable, std::string{name}});
-    return false;
-  }
-  ++counters_.sent;
-  send(peer, cluster::tell{key_of(to), std::string{name}, std::move(content)}, to);
-  return true;
-}
 
 void remote_actors::watch(const death_watch& watcher, bool is_known_gone, instant now) {
   const actor_address target = watcher.target();
@@ -199,12 +167,6 @@ void remote_actors::unwatch(const death_watch& watcher, instant now) {
   }
 }
 
-void remote_actors::stop(const actor_address& address, stop_when when) {
-  if (const auto peer = conversation_with(address.node); peer != conversations_.end()) {
-    send(peer, stop_request{key_of(address), when});
-  }
-}
-
 void remote_actors::handle_local_ended(const actor_key& key, instant now) {
   const auto found = watching_nodes_.find(key);
   if (found == watching_nodes_.end()) return;
@@ -221,52 +183,46 @@ void remote_actors::handle_local_ended(const actor_key& key, instant now) {
   }
 }
 
-void remote_actors::handle_undelivered(const delivery& delivery, delivery_failure reason) {
-  --counters_.delivered;  // undo the increment from when the message was added to `effects::deliveries`
-  ++counters_.undelivered;
-  if (const auto peer = conversations_.find(delivery.from); peer != conversations_.end()) {
-    send(peer, undelivered{delivery.message.to, delivery.message.name, reason});
-  }
-}
-
 // --- links ---
 
 void remote_actors::offer_link(const actor_node& node, instant now) {
-  if (!options_.has_links) return;
   if (const auto peer = conversation_with(node); peer != conversations_.end()) offer_link(peer, now);
 }
 
 void remote_actors::offer_link(conversations::iterator peer, instant now) {
   conversation& peer_state = peer->second;
-  if (peer_state.kind != peer_kind::unknown || std::exchange(peer_state.is_offering, true)) return;
+  if (peer_state.link != link_state::undecided || std::exchange(peer_state.is_offering, true)) return;
   if (!peer_state.is_reachable) return;  // `handle_node_up` will send the offer, through `retry`
   schedule_retry(peer_state, now + options_.watch_retry);
   send_link_notice(peer, link_notice::offer);
 }
 
 void remote_actors::send_link_notice(conversations::iterator to, std::string_view name) {
-  send_without_link(
-      to, cluster::tell{{std::string{link_notice::offer_path}, 1}, std::string{name}, encode(greeting_of(options_))});
+  tell notice{{std::string{link_notice::offer_path}, 1}, std::string{name}, encode(greeting_of(options_))};
+  out_.payloads.push_back({to->first, encode(actor_envelope{to->first.incarnation.value(), ++to->second.last_sequence,
+                                                            std::move(notice)})});
 }
 
 void remote_actors::handle_greeting(conversations::iterator peer, const link_greeting& greeting, instant now) {
-  peer->second.release = greeting.is_current ? peer_release::current : peer_release::old;
-  decide(peer, peer_kind::with_links, now, options_.has_records && greeting.has_records);
+  agree(peer, now);
   if (std::exchange(peer->second.has_greeted, true)) return;
   for (auto& setting : differences(greeting_of(options_), greeting)) {
     out_.differing_settings.emplace_back(peer->first, std::move(setting));
   }
 }
 
-void remote_actors::decide(conversations::iterator peer, peer_kind kind, instant now, bool has_records) {
-  if (peer->second.kind != peer_kind::unknown) return;
-  peer->second.kind = kind;
-  // If the peer's release is still unknown, infer it from `kind`. The `link_greeting` that states the release may never
-  // arrive once a packet has overtaken it.
-  peer_release& release = peer->second.release;
-  if (release == peer_release::unknown) release = kind == peer_kind::old ? peer_release::old : peer_release::current;
-  out_.link_decisions.push_back({peer->first, kind == peer_kind::with_links, has_records, release});
+void remote_actors::agree(conversations::iterator peer, instant now) {
+  if (peer->second.link != link_state::undecided) return;
+  peer->second.link = link_state::agreed;
+  out_.link_decisions.push_back({peer->first});
   if (peer->second.is_reachable) retry(peer, now);
+}
+
+void remote_actors::refuse(conversations::iterator peer) {
+  // The link may be `agreed` already, if one of the peer's packets has overtaken its greeting.
+  if (std::exchange(peer->second.link, link_state::refused) == link_state::refused) return;
+  out_.link_decisions.push_back({peer->first, /*is_refused=*/true});
+  if (!std::exchange(peer->second.was_refused, true)) out_.refused.push_back(peer->first);
 }
 
 result<void> remote_actors::handle_link_control(const actor_node& from, byte_view payload, instant now) {
@@ -277,9 +233,18 @@ result<void> remote_actors::handle_link_control(const actor_node& from, byte_vie
     ++counters_.misdirected;
     return {};
   }
-  decide(peer, peer_kind::with_links, now);  // this message came over a link, so the peer supports links
-  dispatch(peer, envelope->message, now);
-  return {};
+  agree(peer, now);  // this message has come over a link, so the peer has opened it
+  return std::visit(
+      [&](auto& message) -> result<void> {
+        if constexpr (requires { message.round; }) {
+          handle(peer, message, now);
+          return {};
+        } else {
+          return fail(errc::corrupt, "a control message of a link is of kind {}, which is not about a watch",
+                      envelope->message.index());
+        }
+      },
+      envelope->message);
 }
 
 result<void> remote_actors::reject_packet(byte_view payload) {
@@ -288,11 +253,6 @@ result<void> remote_actors::reject_packet(byte_view payload) {
   if (auto packet = links::decode_packet(reader.rest()); !packet) return fail(std::move(packet).error());
   ++counters_.misdirected;
   return {};
-}
-
-peer_release remote_actors::release_of(const actor_node& node) const {
-  const auto peer = conversations_.find(node);
-  return peer != conversations_.end() ? peer->second.release : peer_release::unknown;
 }
 
 void remote_actors::count(const link_traffic& traffic) noexcept {
@@ -305,7 +265,7 @@ void remote_actors::count(const link_traffic& traffic) noexcept {
 // --- from other nodes, and timers ---
 
 result<void> remote_actors::handle_payload(const actor_node& from, byte_view payload, instant now) {
-  if (options_.has_links && !payload.empty() && payload.front() == link_version) return reject_packet(payload);
+  if (!payload.empty() && payload.front() == link_version) return reject_packet(payload);
   auto envelope = decode_actor_envelope(payload);
   if (!envelope) return fail(std::move(envelope).error());
   if (envelope->to != self_.incarnation.value()) {
@@ -317,33 +277,26 @@ result<void> remote_actors::handle_payload(const actor_node& from, byte_view pay
     ++counters_.misdirected;
     return {};
   }
-  const auto* const told = options_.has_links ? std::get_if<cluster::tell>(&envelope->message) : nullptr;
-  if (told != nullptr && (told->name == link_notice::offer || told->name == link_notice::accept)) {
-    if (told->name == link_notice::offer) send_link_notice(peer, link_notice::accept);
-    handle_greeting(peer, decode_link_greeting(told->content), now);
+  // A release without links answers an offer with `undelivered`, and sends its actors' messages here too. Releases
+  // with links send nothing but greetings here, and those of 0.5.0 or earlier lack `is_current`.
+  const auto* const told = std::get_if<tell>(&envelope->message);
+  const bool is_greeting = told != nullptr && (told->name == link_notice::offer || told->name == link_notice::accept);
+  const link_greeting greeting = is_greeting ? decode_link_greeting(told->content) : link_greeting{};
+  if (!greeting.is_current) {
+    refuse(peer);
     return {};
   }
-  decide(peer, peer_kind::old, now);  // a peer that supports links would have sent this message over a link
-  std::vector<actor_message> messages;
-  peer->second.inbox.push(envelope->sequence, std::move(envelope->message), payload.size(), now, messages);
-  wake_at(peer->second.inbox.next_deadline());
-  for (actor_message& message : messages) {
-    dispatch(peer, message, now);
-  }
+  if (told->name == link_notice::offer) send_link_notice(peer, link_notice::accept);
+  handle_greeting(peer, greeting, now);
   return {};
 }
 
 void remote_actors::handle_tick(instant now) {
   if (next_deadline_ > now) return;
   next_deadline_ = instant_never;
-  std::vector<actor_message> messages;
   for (auto peer = conversations_.begin(); peer != conversations_.end(); ++peer) {
-    peer->second.inbox.handle_tick(now, messages);
-    for (actor_message& message : std::exchange(messages, {})) {
-      dispatch(peer, message, now);
-    }
     if (peer->second.retry_at <= now) retry(peer, now);
-    wake_at(std::min(peer->second.retry_at, peer->second.inbox.next_deadline()));
+    wake_at(peer->second.retry_at);
   }
   std::erase_if(pending_watches_, [&](auto& entry) {
     if (entry.second.deadline > now) {
@@ -353,15 +306,6 @@ void remote_actors::handle_tick(instant now) {
     move_watchers(entry.second.watchers, out_.terminated);
     return true;
   });
-}
-
-remote_actors::message_counters remote_actors::counters() const {
-  message_counters out = counters_;
-  for (const auto& [peer, peer_state] : conversations_) {
-    out.duplicates += peer_state.inbox.counters().duplicates;
-    out.skipped += peer_state.inbox.counters().skipped;
-  }
-  return out;
 }
 
 std::size_t remote_actors::watch_count() const {
@@ -387,33 +331,10 @@ bool remote_actors::is_prefix_watched(std::string_view prefix) const {
 
 // --- messages ---
 
-void remote_actors::send(conversations::iterator to, actor_message message, std::optional<actor_address> recipient) {
-  if (to->second.kind != peer_kind::with_links) return send_without_link(to, std::move(message), std::move(recipient));
+void remote_actors::send(conversations::iterator to, actor_message message) {
   // The link keeps messages in order, so the envelope's sequence number is unused and always 1.
   out_.link_controls.push_back(
       {to->first, encode(actor_envelope{to->first.incarnation.value(), 1, std::move(message)})});
-}
-
-void remote_actors::send_without_link(conversations::iterator to, actor_message message,
-                                      std::optional<actor_address> recipient) {
-  out_.payloads.push_back(
-      {to->first, encode(actor_envelope{to->first.incarnation.value(), ++to->second.last_sequence, std::move(message)}),
-       std::move(recipient)});
-}
-
-void remote_actors::dispatch(conversations::iterator from, actor_message& message, instant now) {
-  std::visit([&](auto& item) { handle(from, item, now); }, message);
-}
-
-void remote_actors::handle(conversations::iterator from, cluster::tell& message, instant) {
-  ++counters_.delivered;
-  out_.deliveries.push_back({from->first, std::move(message)});
-}
-
-void remote_actors::handle(conversations::iterator from, undelivered& message, instant) {
-  out_.lost_messages.push_back(
-      {actor_address{from->first, std::move(message.to.path), actor_incarnation{message.to.incarnation}},
-       reason_of(message.reason), std::move(message.name)});
 }
 
 void remote_actors::handle(conversations::iterator from, cluster::watch& message, instant now) {
@@ -492,10 +413,6 @@ void remote_actors::handle(conversations::iterator from, ended_heard& message, i
   }
 }
 
-void remote_actors::handle(conversations::iterator, stop_request& message, instant) {
-  out_.stops.push_back({std::move(message.target), message.when});
-}
-
 // --- watches ---
 
 void remote_actors::add_watch(conversations::iterator peer, const death_watch& watcher, instant now) {
@@ -518,7 +435,7 @@ void remote_actors::add_watch(conversations::iterator peer, const death_watch& w
 void remote_actors::start_round(conversations::iterator peer, const actor_key& key, instant now) {
   peer->second.unconfirmed.insert(key);
   peer->second.watches.at(key).round = ++peer->second.rounds;
-  if (peer->second.kind == peer_kind::unknown) return offer_link(peer, now);
+  if (peer->second.link != link_state::agreed) return offer_link(peer, now);
   if (!peer->second.is_reachable) return;
   schedule_retry(peer->second, now + options_.watch_retry);
   send_request(peer, key);
@@ -535,7 +452,7 @@ void remote_actors::send_request(conversations::iterator peer, const actor_key& 
 
 void remote_actors::retry(conversations::iterator peer, instant now) {
   conversation& peer_state = peer->second;
-  if (peer_state.kind == peer_kind::unknown) {
+  if (peer_state.link != link_state::agreed) {
     peer_state.retry_at = instant_never;
     if (std::exchange(peer_state.is_offering, false)) offer_link(peer, now);
     return;
@@ -543,8 +460,7 @@ void remote_actors::retry(conversations::iterator peer, instant now) {
   // Back off while nothing is confirmed. A link still holds the earlier copies, unless it has given them up, so
   // frequent retries would fill a slow link with duplicates.
   const std::size_t count = peer_state.unconfirmed.size() + peer_state.unconfirmed_ends.size();
-  const bool is_fruitless =
-      peer_state.kind == peer_kind::with_links && count >= std::exchange(peer_state.last_unconfirmed, count);
+  const bool is_fruitless = count >= std::exchange(peer_state.last_unconfirmed, count);
   peer_state.fruitless_retries =
       is_fruitless && count != 0 ? std::min(peer_state.fruitless_retries + 1, retry_doublings_max) : 0;
   peer_state.retry_at = count == 0 ? instant_never : now + options_.watch_retry * (1 << peer_state.fruitless_retries);

@@ -14,7 +14,6 @@
 #include "muster/actor/remote.hpp"
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
-#include "muster/cluster/core/ordered_inbox.hpp"
 #include "muster/cluster/core/ready.hpp"
 #include "muster/cluster/options.hpp"
 #include "muster/cluster/wire/actor_messages.hpp"
@@ -22,38 +21,35 @@
 
 namespace muster::cluster {
 
-/// Handles the watches between local and remote actors, and finds out which peers support links. For peers that do not,
-/// it also carries messages and stop requests. Its owner, a `node_core` or a `guests::tunnel_actor`, reports changes of
-/// the peers to it. Internal to this folder.
+/// Agrees on links with the peers, and handles the watches between local and remote actors. Its owner, a `node_core` or
+/// a `guests::tunnel_actor`, reports changes of the peers to it. Internal to this folder.
 ///
-/// Messages are sent once. Watch requests, and notices that a watched actor has ended, are resent until the other node
-/// confirms them. So both nodes eventually agree on the watches, even if frames are lost or a link is given up. Each
-/// new request or notice gets a number, its *round*, which the confirmation repeats.
+/// Watch requests, and notices that a watched actor has ended, are resent until the other node confirms them. So both
+/// nodes eventually agree on the watches, even if a link is given up. Each new request or notice gets a number, its
+/// *round*, which the confirmation repeats.
+///
+/// A member of 0.5.0 or earlier is *refused*: it gets no link. The watches on its actors last until it is removed,
+/// because these actors may still be running.
 class remote_actors {
  public:
   struct outgoing_payload {
     actor_node to;
     bytes payload;
-    std::optional<actor_address> recipient{};
   };
   struct message_counters {
     std::uint64_t sent{0};
     std::uint64_t delivered{0};    ///< handed over to this node's actors
     std::uint64_t undelivered{0};  ///< received, but not delivered; see `delivery_failure`
     std::uint64_t misdirected{0};  ///< meant for another incarnation of this node, or sent by a non-member
-    std::uint64_t duplicates{0};
-    std::uint64_t skipped{0};  ///< missing messages that this node has stopped waiting for
     std::uint64_t watches_refused{0};
   };
   struct effects {
-    std::vector<outgoing_payload> payloads;
+    std::vector<outgoing_payload> payloads;  ///< offers and acceptances of links
     std::vector<link_decision> link_decisions;
     std::vector<link_control> link_controls;
-    std::vector<delivery> deliveries;
     std::vector<local_watch> watches;
-    std::vector<local_stop> stops;
     std::vector<death_watch> terminated;
-    std::vector<lost_message> lost_messages;
+    std::vector<actor_node> refused;         ///< members that are too old; each incarnation appears only once
     std::vector<actor_node> at_watch_limit;  ///< nodes that have reached the limit of watches
     std::vector<std::pair<actor_node, differing_setting>> differing_settings;
   };
@@ -69,51 +65,43 @@ class remote_actors {
   /// Call this when a member has joined or has become reachable again.
   void handle_node_up(const actor_node& node, instant now);
   void handle_node_unreachable(const actor_node& node);
-  void handle_node_removed(const actor_node& node, instant now);
+  void handle_node_removed(const actor_node& node);
   /// Ends the watches between this node and `node`, a peer from before this node rejoined. Call it when this node gives
   /// up waiting for that peer to reappear as a member. Unlike a removed node, `node` may return with the same
-  /// incarnation, so the sequence numbers of the messages to and from it are kept.
+  /// incarnation, so the numbering of the watch requests to it continues.
   void handle_node_dropped(const actor_node& node);
   /// This node has left the cluster. Ends the watches on actors whose node is still unknown.
   void handle_cluster_left();
-  /// Delivers all received messages that are waiting for an earlier, missing message. Call it before this node gets a
-  /// new incarnation, because the peers then restart their sequence numbers.
-  void flush_inboxes(instant now);
-  /// Switches to this node's new incarnation, and prepares to resend its watches, which the peers have forgotten. Call
-  /// `flush_inboxes` first.
+  /// Switches to this node's new incarnation, and prepares to resend its watches, which the peers have forgotten.
   void handle_new_incarnation(actor_node self);
 
   // --- from this node's actors ---
 
-  /// Sends a message to an actor of another node. Returns false if that node is unknown.
-  bool tell(const actor_address& to, std::string_view name, bytes content);
   /// Starts watching a remote actor. If `is_known_gone` is true, the watcher is told at once that the watched actor has
   /// ended. The caller sets it if, for example, that actor's node has been removed or has restarted, or if this node
   /// has left the cluster.
   void watch(const death_watch& watcher, bool is_known_gone, instant now);
   void unwatch(const death_watch& watcher, instant now);
-  void stop(const actor_address& address, stop_when when);
   void handle_local_ended(const actor_key& key, instant now);
-  void handle_undelivered(const delivery& delivery, delivery_failure reason);
 
   // --- links ---
 
-  /// Offers a link to the member, and repeats the offer until this node knows whether the member supports links.
+  /// Offers a link to the member, and repeats the offer until it is answered.
   void offer_link(const actor_node& node, instant now);
   [[nodiscard]] result<void> handle_link_control(const actor_node& from, byte_view payload, instant now);
-  [[nodiscard]] peer_release release_of(const actor_node& node) const;
   void count(const link_traffic& traffic) noexcept;
 
   // --- from other nodes, and timers ---
 
-  /// Handles the payload of an actor frame from the member `from`. Fails if the payload cannot be decoded.
+  /// Handles the payload of an actor frame from the member `from` that no link has taken. Fails if the payload cannot
+  /// be decoded.
   [[nodiscard]] result<void> handle_payload(const actor_node& from, byte_view payload, instant now);
   void handle_tick(instant now);
   [[nodiscard]] instant next_deadline() const noexcept { return next_deadline_; }
 
   [[nodiscard]] effects take_effects() { return std::exchange(out_, {}); }
-  [[nodiscard]] message_counters counters() const;
-  /// Whether this node keeps message and watch state for `node`. A link offer in either direction creates that state
+  [[nodiscard]] message_counters counters() const noexcept { return counters_; }
+  /// Whether this node keeps link and watch state for `node`. A link offer in either direction creates that state
   /// too, so the two nodes' actors may not have exchanged anything.
   [[nodiscard]] bool has_conversation(const actor_node& node) const { return conversations_.contains(node); }
   /// The number of remote actors that this node watches.
@@ -124,26 +112,22 @@ class remote_actors {
   [[nodiscard]] bool is_prefix_watched(std::string_view prefix) const;
 
  private:
-  enum class peer_kind : std::uint8_t { unknown, with_links, old };
+  enum class link_state : std::uint8_t { undecided, agreed, refused };
   struct outgoing_watch {
     bool is_wanted{false};   ///< false: the latest request is an `unwatch`
     std::uint64_t round{0};  ///< numbers the latest request; answers to earlier requests are ignored
     std::map<actor_incarnation, death_watch> watchers;  ///< keyed by `death_watch::watcher_number`
   };
   enum class watched_state : std::uint8_t { alive, ended };
-  /// The state of the messages and watches between this node's incarnation and one incarnation of a peer.
+  /// The state of the link and the watches between this node's incarnation and one incarnation of a peer.
   struct conversation {
-    explicit conversation(const options& options)
-        : kind{options.has_links ? peer_kind::unknown : peer_kind::old}, inbox{options} {}
-
-    peer_kind kind;  ///< whether the peer supports links; while that is `unknown`, only link offers are sent
+    link_state link{link_state::undecided};  ///< watch messages are sent only once the link is `agreed`
     bool is_offering{false};
     bool has_greeted{false};  ///< the peer's `link_greeting` has arrived
-    peer_release release{peer_release::unknown};
+    bool was_refused{false};  ///< unlike `link`, this outlasts a rejoin of this node
     bool is_reachable{true};
     std::uint64_t last_sequence{0};  ///< the number of the last payload sent
     std::uint64_t rounds{0};         ///< the counter that numbers this node's `watch`, `unwatch` and `ended` messages
-    ordered_inbox inbox;
     std::map<actor_key, outgoing_watch> watches;    ///< the peer's actors that we watch
     std::set<actor_key> unconfirmed;                ///< watches whose latest request is unconfirmed
     std::map<actor_key, watched_state> watched_by;  ///< our actors that the peer watches
@@ -160,23 +144,18 @@ class remote_actors {
     std::map<std::pair<actor_incarnation, actor_key>, death_watch> watchers;  ///< keyed by watcher and target
   };
 
-  /// Returns the state of the messages and watches with a member, or `end()` for a non-member. It is created on first
+  /// Returns the state of the link and the watches with a member, or `end()` for a non-member. It is created on first
   /// use, because most pairs of nodes never exchange actor messages.
   [[nodiscard]] conversations::iterator conversation_with(const actor_node& node);
-  void send(conversations::iterator to, actor_message message, std::optional<actor_address> recipient = {});
-  void send_without_link(conversations::iterator to, actor_message message,
-                         std::optional<actor_address> recipient = {});
+  void send(conversations::iterator to, actor_message message);
   void send_link_notice(conversations::iterator to, std::string_view name);
   void offer_link(conversations::iterator peer, instant now);
   void handle_greeting(conversations::iterator peer, const link_greeting& greeting, instant now);
-  void decide(conversations::iterator peer, peer_kind kind, instant now, bool has_records = false);
+  void agree(conversations::iterator peer, instant now);
+  void refuse(conversations::iterator peer);
   /// Drops a packet that no link has taken, because it is malformed or its link does not exist. The sender will resend
   /// it. Fails if the packet is malformed.
   [[nodiscard]] result<void> reject_packet(byte_view payload);
-  void dispatch(conversations::iterator from, actor_message& message, instant now);
-  void flush_inbox(conversations::iterator peer, instant now);
-  void handle(conversations::iterator from, cluster::tell& message, instant now);
-  void handle(conversations::iterator from, undelivered& message, instant now);
   void handle(conversations::iterator from, cluster::watch& message, instant now);
   void handle(conversations::iterator from, watching& message, instant now);
   void handle(conversations::iterator from, watch_refused& message, instant now);
@@ -184,7 +163,6 @@ class remote_actors {
   void handle(conversations::iterator from, unwatched& message, instant now);
   void handle(conversations::iterator from, ended& message, instant now);
   void handle(conversations::iterator from, ended_heard& message, instant now);
-  void handle(conversations::iterator from, stop_request& message, instant now);
 
   /// Sends a `watch` or `unwatch` request under a new request number (round), and repeats it until it is confirmed.
   void start_round(conversations::iterator peer, const actor_key& key, instant now);

@@ -40,14 +40,6 @@ void frame_receiver::handle_connection_accepted(std::string_view address) {
   (void)state_->inbox.add_urgent(node_input::connection_accepted{std::string{address}}, address.size());
 }
 
-void frame_receiver::handle_frame_lost(std::string_view address, const shared_frame& frame) {
-  // Report only actor frames that were sent without a link. Membership, gossip and links recover from lost frames on
-  // their own.
-  if (has_layer(*frame, channel::actors) && !is_link_frame(*frame)) {
-    (void)state_->inbox.tell(node_input::frame_lost{std::string{address}, frame});
-  }
-}
-
 void frame_receiver::handle_connection_failed(std::string_view address, bool was_refused) {
   // If the urgent queue is full, this report is dropped. The membership protocol's probes then detect the failure.
   (void)state_->inbox.add_urgent(node_input::connection_failed{std::string{address}, was_refused}, address.size());

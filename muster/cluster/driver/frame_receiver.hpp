@@ -23,7 +23,6 @@ class frame_receiver final : public transport_receiver {
   void handle_connection_lost(std::string_view address) override;
   void handle_connection_refused(std::string_view address) override;
   void handle_connection_accepted(std::string_view address) override;
-  void handle_frame_lost(std::string_view address, const shared_frame& frame) override;
   [[nodiscard]] bool wants_pause_after(byte_view frame) const override;
 
  private:

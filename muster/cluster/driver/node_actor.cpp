@@ -189,19 +189,13 @@ void node_actor::handle(context& self, node_input::gossip_received& input) {
   core_->handle_frame(input.frame, input.authenticated_name, self.now());
 }
 
-void node_actor::handle(context&, node_input::frame_lost& input) {
-  core_->handle_frame_lost(input.address, *input.frame);
-}
-
 void node_actor::handle(context& self, node_input::link_message& input) {
   unpolled_bytes_ += input.message.content.size() + bytes_per_message;
   exchange_.handle(self, input);
 }
 
 void node_actor::handle(context& self, node_input::about_guests& input) {
-  if (const auto* const wanted = std::get_if<guests::release_wanted>(&input.content)) {
-    core_->actors().offer_link(wanted->member, self.now());
-  } else if (const auto* const late = std::get_if<guests::late_traffic>(&input.content)) {
+  if (const auto* const late = std::get_if<guests::late_traffic>(&input.content)) {
     core_->handle_link_traffic(late->received, self.now());
   }
 }
@@ -216,20 +210,6 @@ void node_actor::handle(context& self, node_input::finish_sending& input) {
       [gateway = state_->gateway, on_done = std::move(input.on_done)] { gateway->finish_sending(on_done); });
 }
 
-void node_actor::handle(context&, node_input::remote_tell& input) {
-  unpolled_bytes_ += input.content.size() + bytes_per_message;
-  unsent_.push_back(std::move(input.queued_bytes));
-  unsent_.push_back(std::move(input.reserved_bytes));
-  core_->actors().tell(input.to, input.type_name, std::move(input.content));
-}
-
-void node_actor::handle(context&, node_input::undelivered& input) {
-  delivery failed{std::move(input.from), {}};
-  failed.message.to = std::move(input.to);
-  failed.message.name = std::move(input.type_name);
-  core_->actors().handle_undelivered(failed, input.reason);
-}
-
 void node_actor::handle(context& self, node_input::remote_watch& input) {
   if (input.is_wanted) {
     core_->handle_watch(input.watcher, self.now());
@@ -237,8 +217,6 @@ void node_actor::handle(context& self, node_input::remote_watch& input) {
     core_->actors().unwatch(input.watcher, self.now());
   }
 }
-
-void node_actor::handle(context&, node_input::remote_stop& input) { core_->actors().stop(input.target, input.when); }
 
 void node_actor::handle(context& self, node_input::run_callback& input) {
   if (is_withdrawing_) return deferred_callbacks_.push_back(std::move(input.callback));
@@ -363,7 +341,6 @@ void node_actor::poll_core(context& self) {
     apply_effects(self, std::move(effects));
   }
   if (arbiter_) poll_arbitration(self);
-  unsent_.clear();
   unpolled_bytes_ = 0;
   state_->registration_count.store(core_->registrations().registration_count(), std::memory_order_relaxed);
   state_->own_registration_count.store(core_->registrations().own_registration_count(), std::memory_order_relaxed);
@@ -418,10 +395,7 @@ void node_actor::apply_effects(context& self, ready effects) {
 
 void node_actor::send(const std::vector<outgoing>& frames) {
   for (const outgoing& frame : frames) {
-    if (state_->transport->enqueue(frame.address, frame.channel, frame.content) == send_outcome::refused &&
-        frame.recipient) {
-      core_->handle_refused(*frame.recipient);
-    }
+    (void)state_->transport->enqueue(frame.address, frame.channel, frame.content);  // each protocol repeats lost frames
   }
   const outgoing* flushed = nullptr;
   for (const outgoing& frame : frames) {

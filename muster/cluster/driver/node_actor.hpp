@@ -54,14 +54,10 @@ class node_actor final : public actor<node_message>, private registrations {
   void handle(context& self, node_input::about_guests& input);
   void handle(context& self, node_input::frame_received& input);
   void handle(context& self, node_input::gossip_received& input);
-  void handle(context& self, node_input::frame_lost& input);
   void handle(context& self, node_input::wake_up& input);
   void handle(context& self, node_input::link_message& input);
   void handle(context& self, node_input::finish_sending& input);
-  void handle(context& self, node_input::remote_tell& input);
-  void handle(context& self, node_input::undelivered& input);
   void handle(context& self, node_input::remote_watch& input);
-  void handle(context& self, node_input::remote_stop& input);
   void handle(context& self, node_input::run_callback& input);
   void handle(context& self, node_input::change_registrations& input);
   void handle(context& self, node_input::withdraw_more& input);
@@ -147,9 +143,6 @@ class node_actor final : public actor<node_message>, private registrations {
   std::vector<std::function<void()>> drain_callbacks_;
   std::vector<std::function<void()>> leave_callbacks_;
   std::shared_ptr<const member_snapshot> members_;
-  // The space that outgoing messages have reserved in their send queues. It is released when the next `poll_core` sends
-  // the messages.
-  std::vector<counted_bytes> unsent_;
   std::size_t unpolled_bytes_{0};
   /// Callbacks from `node::post` and `node::change`, in order, deferred until this node has finished withdrawing its
   /// registrations.

@@ -86,7 +86,7 @@ std::string node::metrics() const {
   for (const auto& [name, link] : current->links.with([](const auto& links) { return links; })) {
     const std::size_t in_flight_bytes = over ? over->in_flight_bytes(link->settings().address, channel::actors) : 0;
     // Take the maximum, not the sum, because a link still holds the messages that are queued in the transport.
-    outgoing_bytes += std::max(link->held_bytes(), link->queue_for_old_peer().waiting_bytes.load() + in_flight_bytes);
+    outgoing_bytes += std::max(link->held_bytes(), in_flight_bytes);
   }
   out.begin("queued_bytes", "The size of the messages that wait to be sent, and of the frames that wait to be read.")
       .sample(R"(direction="out")", outgoing_bytes)

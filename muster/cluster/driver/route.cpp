@@ -7,7 +7,6 @@
 #include "muster/actor/kernel/rejection.hpp"
 #include "muster/cluster/guests/gateway.hpp"
 #include "muster/cluster/messaging/buffer_cache.hpp"
-#include "muster/cluster/messaging/old_route.hpp"
 #include "muster/cluster/messaging/peer_link.hpp"
 #include "muster/cluster/node_names.hpp"
 #include "muster/cluster/wire/frame.hpp"
@@ -16,22 +15,6 @@
 
 namespace muster::cluster {
 namespace {
-
-/// Rejects a guest's message to a member with an old release, which could not answer the guest. This applies both on
-/// the guest itself and on a member that forwards the guest's request.
-result<void> check_for_old_peer(const node_state& state, const peer_link& link,
-                                const actor_kernel::request_record* request) {
-  const bool is_for_guest = request != nullptr && request->origin && is_guest_name(request->origin->name);
-  if (!is_for_guest && !is_guest_name(link.settings().self.name)) return {};
-  const error cause{
-      errc::incompatible,
-      fmt::format("the member '{}' runs a release before 0.6.0, which does not support guests; upgrade that member",
-                  link.settings().peer.name)};
-  if (request != nullptr) {
-    fail_request(*state.kernel.lock(), *request, cause, actor_kernel::delivery_status::not_delivered);
-  }
-  return fail(cause);
-}
 
 bytes bytes_of(const outbound_message& message) {
   byte_writer writer;
@@ -51,16 +34,12 @@ bool route::has_room(const actor_address& to) const {
   // Report room for an unreachable node, so that the sender does not wait: its `tell` fails anyway.
   const auto link = link_to(to.node);
   const auto outcome = link ? link->check_room(to) : peer_link::outcome::unreachable;
-  if (outcome == peer_link::outcome::old_peer) return old_route::has_room(*state_, *link);
   return outcome != peer_link::outcome::full;
 }
 
 result<void> route::tell(const actor_address& to, const outbound_message& message) {
   const auto link = link_to(to.node);
   if (!link) return fail(errc::unavailable, "{} lives on a node that is not a member of the cluster", to);
-  if (link->release() == peer_release::old) {
-    if (auto allowed = check_for_old_peer(*state_, *link, message.request()); !allowed) return allowed;
-  }
   const auto encoded = message.encoded();
   bytes written = encoded ? bytes{} : bytes_of(message);
   const byte_view content = encoded.value_or(written);
@@ -84,13 +63,11 @@ result<void> route::tell(const actor_address& to, const outbound_message& messag
   // An answer carries no trace, because the asker continues with its own trace.
   const bytes record = encode_record(request, kind == role::answer ? nullptr : message.trace(),
                                      request != nullptr ? link->settings().clock.now() : instant{});
-  auto outcome = name == actor_kernel::unanswered_name
-                     ? link->send_notice(header, content, order)
-                     : link->send({header, content, message.has_credit(), record, buffer}, order);
-  if (outcome == peer_link::outcome::old_peer) {
-    outcome = old_route::send(*state_, link, to, name, {content.begin(), content.end()});
-  }
+  const auto outcome = name == actor_kernel::unanswered_name
+                           ? link->send_notice(header, content, order)
+                           : link->send({header, content, message.has_credit(), record, buffer}, order);
   if (outcome == peer_link::outcome::accepted) return {};
+  if (outcome == peer_link::outcome::refused) return fail(actor_kernel::old_member_refusal(to.node));
   if (outcome == peer_link::outcome::full) {
     return fail(errc::limit_exceeded, "the send queue for the node '{}' is full; try again later", to.node.name);
   }
@@ -114,10 +91,7 @@ void route::stop(const actor_address& address, stop_when when) {
   const auto link = link_to(address.node);
   if (!link || address.path.size() > path_bytes_max) return;
   const std::array content{static_cast<std::uint8_t>(when)};
-  if (link->send_notice({address.path, address.incarnation.value(), link_notice::stop}, content) ==
-      peer_link::outcome::old_peer) {
-    (void)state_->inbox.tell(node_input::remote_stop{address, when});
-  }
+  link->send_notice({address.path, address.incarnation.value(), link_notice::stop}, content);
 }
 
 void route::begin_leave(std::function<void()> on_done) {

@@ -64,9 +64,7 @@ void gateway::close() {
 }
 
 bool gateway::handle_frame(std::string_view line, byte_view frame, std::string_view certificate_name) {
-  // With `has_records` off, the node imitates an old release, which does not understand the guest protocol's frames
-  // (signals).
-  const auto received = options_.has_records ? decode_signal(frame) : std::nullopt;
+  const auto received = decode_signal(frame);
   if (!received) return false;
   const bool is_from_guest = is_guest_name(received->from.name);
   if (is_from_guest ? line.empty() : !allows_name(certificate_name, received->from.name)) return false;
@@ -93,9 +91,7 @@ bool gateway::tell(node_message&& message) const {
 
 void gateway::handle_effects(const node_core& core, const ready& effects) {
   if (effects.news.new_identity) return stop();  // after a rejoin, the old links to guests are invalid
-  const bool has_member_news =
-      effects.members_changed || !effects.news.nodes.empty() ||
-      std::ranges::count(effects.link_decisions, peer_release::old, &link_decision::release) != 0;
+  const bool has_member_news = effects.members_changed || !effects.news.nodes.empty();
   const auto ways = has_member_news || !effects.news.changes.empty() ? running() : nullptr;
   if (!ways || ways->line_count() == 0) return;
   if (core.view() != view_state::complete) return ways->dismiss_all("the member has lost contact with its cluster");

@@ -50,8 +50,7 @@ member_list list_members(const node_core& core) {
   member_list out;
   const auto snapshot = core.members();
   for (const member& known : snapshot->members) {
-    out.push_back({known, core.reported_unreachable().contains(known.node),
-                   core.actors().release_of(known.node) == peer_release::old});
+    out.push_back({known, core.reported_unreachable().contains(known.node)});
   }
   return out;
 }

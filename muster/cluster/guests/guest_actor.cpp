@@ -92,11 +92,6 @@ class guest_actor final : public tunnel_actor {
     if (visit != nullptr && visit->gateway == peer) reader_->handle_connection_lost(visit->line);
   }
 
-  void handle_lost(const lost_message& message) override {
-    if (message.reason == dead_letter_reason::unhandled) listeners_.handle_unhandled(message.to);
-    tunnel_actor::handle_lost(message);
-  }
-
   // --- leaving ---
 
   void leave(std::function<void()> when_left) {
@@ -169,17 +164,12 @@ class guest_actor final : public tunnel_actor {
     member_snapshot peers;
     peers.self = self_;
     if (visit != nullptr) peers.members.push_back({visit->gateway, visit->gateway.name, /*meta=*/{}});
-    for (const auto& [state, is_hidden, is_old] : view_.members()) {
+    for (const listed_member& listed : view_.members()) {
+      const member& state = listed.state;
       if (visit != nullptr && state.node.name == visit->gateway.name) continue;
-      peers.members.push_back(
-          {state.node, state.node.name, /*meta=*/{}, state.is_reachable && !state.has_broken_link && !is_old});
+      peers.members.push_back({state.node, state.node.name, /*meta=*/{}, state.is_reachable && !state.has_broken_link});
     }
     exchange_.links().handle_members(peers);
-    for (const listed_member& listed : view_.members()) {
-      if (const auto link = listed.is_old ? state_->link_to(listed.state.node) : nullptr) {
-        link->set_release(peer_release::old);
-      }
-    }
     for (const member& peer : peers.members) {
       if (peer.is_reachable && usable_.insert(peer.node).second) actors_.handle_node_up(peer.node, self.now());
       if (peer.is_reachable || usable_.erase(peer.node) == 0) continue;

@@ -24,12 +24,6 @@ void guest_listeners::handle(const node_input::run_callback& input) {
   call_user_code("reading the registrations", [&] { input.callback(*this); });
 }
 
-void guest_listeners::handle_unhandled(const actor_address& receiver) const {
-  const auto sender = std::ranges::find(listeners_.lease_holders, receiver.path, &any_ref::path);
-  if (sender == listeners_.lease_holders.end()) return;
-  if (const auto lease_holder = sender->as<lease_holder_absent>()) lease_holder->tell({receiver.node});
-}
-
 void guest_listeners::publish(const guest_view::effects& effects) {
   if (effects.members_changed) {
     const auto current = std::make_shared<const member_snapshot>(view_.snapshot());

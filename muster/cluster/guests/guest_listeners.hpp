@@ -21,10 +21,6 @@ class guest_listeners final : private registrations {
   void handle(const node_input::add_lease_holder& input);
   void handle(const node_input::run_callback& input);
 
-  /// Handles a message that `receiver` did not understand. If the sender is a lease holder (an actor that manages
-  /// singletons or entities), it gets `lease_holder_absent`.
-  void handle_unhandled(const actor_address& receiver) const;
-
   void publish(const guest_view::effects& effects);
   /// Asks the lease holders (the actors that manage singletons and entities) to send their buffered messages, and calls
   /// `on_done` on any thread when they have finished.

@@ -54,11 +54,7 @@ void relay::handle_from_guest(const std::string& line, const received_signal& re
     take(content, contact::stage::direct, line);
     if (content.kind == signal_kind::bye) handle_line_ended(line);
   } else if (const auto link = member_->link_to(std::string{content.member})) {
-    const peer_release release = link->release();
-    if (release == peer_release::unknown) {
-      member_->inbox.tell(node_input::about_guests{release_wanted{link->settings().peer}});
-    }
-    if (release != peer_release::old) write(link->settings().address, content);
+    write(link->settings().address, content);
   }
 }
 
@@ -185,8 +181,7 @@ std::shared_ptr<peer_link> relay::link_to(const actor_node& guest) {
 void relay::seek(const std::string& guest) const {
   const auto members = member_->members.with([](const auto& snapshot) { return snapshot; });
   for (const member& other : members->members) {
-    const auto link = other.is_reachable ? member_->link_to(other.node) : nullptr;
-    if (!link || link->release() == peer_release::old) continue;
+    if (!other.is_reachable || !member_->link_to(other.node)) continue;
     write(other.address, {.kind = signal_kind::to_guest, .guest = guest, .member = self_.name});
   }
 }

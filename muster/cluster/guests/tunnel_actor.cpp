@@ -40,7 +40,11 @@ tunnel_actor::tunnel_actor(actor_system& system, options settings, actor_node se
                 {.settings = options_,
                  .self = self_,
                  .actors = actors_,
-                 .on_lost = [this](const lost_message& message) { handle_lost(message); },
+                 .on_lost =
+                     [this](const lost_message& message) {
+                       message.name == link_notice::guest ? handle_lost_notice(message.to.node)
+                                                          : report_lost(system_, message);
+                     },
                  .on_traffic = [this](const link_traffic& traffic) { handle_traffic(traffic); },
                  .on_control =
                      [this](const actor_node& peer, byte_view envelope) {
@@ -118,12 +122,8 @@ bool tunnel_actor::send_notice(const std::string& peer, std::uint64_t visit, con
 }
 
 void tunnel_actor::forget(const actor_node& peer) {
-  actors_.handle_node_removed(peer, system_.now());
+  actors_.handle_node_removed(peer);
   system_.kernel()->handle_unreachable(peer);
-}
-
-void tunnel_actor::handle_lost(const lost_message& message) {
-  message.name == link_notice::guest ? handle_lost_notice(message.to.node) : report_lost(system_, message);
 }
 
 }  // namespace muster::cluster::guests

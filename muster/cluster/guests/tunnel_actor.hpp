@@ -25,7 +25,6 @@ class tunnel_actor : public actor<node_message> {
   virtual void handle_input(context& self, node_message& message) = 0;
   virtual void handle_notice(context& self, const actor_node& peer, notice& received) = 0;
   virtual void handle_lost_notice(const actor_node& peer) = 0;
-  virtual void handle_lost(const lost_message& message);
   virtual void handle_traffic(const link_traffic& /*traffic*/) {}
   /// Performs any work that is due, and returns the deadline for the next call.
   virtual instant advance(context& self) = 0;

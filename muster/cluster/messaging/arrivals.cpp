@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "muster/actor/kernel/guarded.hpp"
 #include "muster/actor/kernel/kernel_state.hpp"
@@ -58,7 +59,6 @@ struct arrivals::destination {
   const actor_kernel::message_type& type;
   actor_address address;
   std::shared_ptr<peer_link> link;
-  actor_node old_peer;
 };
 
 class arrivals::message final : public actor_kernel::undecoded_message {
@@ -91,16 +91,11 @@ class arrivals::message final : public actor_kernel::undecoded_message {
   [[nodiscard]] const actor_kernel::message_type* type() const noexcept override { return &to_->type; }
   [[nodiscard]] bool has_credit() const noexcept override { return has_credit_; }
   [[nodiscard]] byte_view content() const noexcept override { return as_bytes(content_); }
-  [[nodiscard]] const actor_node& sender() const noexcept override {
-    return to_->link ? to_->link->settings().peer : to_->old_peer;
-  }
+  [[nodiscard]] const actor_node& sender() const noexcept override { return to_->link->settings().peer; }
   void report_undelivered() const override {
-    if (to_->link) to_->link->report_late_failure(header(), /*asks=*/{}, delivery_failure::stopped);
+    to_->link->report_late_failure(header(), /*asks=*/{}, delivery_failure::stopped);
   }
   void handle_passed_on() noexcept override { is_used_ = true; }
-  void handle_discarded(const actor_kernel::cell&) override {
-    if (to_->link && !request) to_->link->report_discarded(header(), content());
-  }
 
   std::string decode_for(actor_kernel::endpoint& receiver) noexcept override {
     // A message that was sent to a path or a key lacks its receiver's exact address, so get that from `receiver`.
@@ -119,15 +114,12 @@ class arrivals::message final : public actor_kernel::undecoded_message {
 
  private:
   void report(actor_kernel::endpoint& receiver, delivery_failure failure, const std::string& cause) const {
-    if (!to_->link) {
-      (void)to_->owner->state_->inbox.tell(node_input::undelivered{
-          to_->old_peer, {to_->address.path, header().incarnation}, std::string{to_->type.name}, failure});
-      return;
-    }
     actor_kernel::kernel_state& kernel = *to_->owner->kernel_;
     const dead_letter_reason reason = reason_of(failure);
-    auto asks = to_->link->asks_of_peer(content(), request.get());
-    if (request && asks.empty()) {  // the request comes from a third node, so notify that node directly
+    std::vector<std::uint64_t> asks;
+    if (request && request->origin && *request->origin == sender()) {
+      asks = {request->ask};
+    } else if (request) {  // the request comes from a third node, so notify that node directly
       fail_request(kernel, *request, error_of(reason, receiver, to_->type.name, cause),
                    actor_kernel::delivery_status::not_delivered);
     }
@@ -136,9 +128,7 @@ class arrivals::message final : public actor_kernel::undecoded_message {
   }
 
   [[nodiscard]] std::size_t held_bytes() const noexcept { return buffer_ ? buffer_->capacity() : copy_.size(); }
-  [[nodiscard]] guests::quota* quota() const noexcept {
-    return to_->link ? to_->link->settings().quota.get() : nullptr;
-  }
+  [[nodiscard]] guests::quota* quota() const noexcept { return to_->link->settings().quota.get(); }
   [[nodiscard]] links::message_header header() const noexcept {
     return {to_->address.path, to_->address.incarnation.value(), to_->type.name};
   }
@@ -210,8 +200,7 @@ std::optional<delivery_failure> arrivals::run_codec(const Decode& decode) const 
 }
 
 std::shared_ptr<const arrivals::destination> arrivals::destination_of(actor_address to, std::string_view name,
-                                                                      std::shared_ptr<peer_link> link,
-                                                                      actor_node old_peer) const {
+                                                                      std::shared_ptr<peer_link> link) const {
   if (name.starts_with(library_prefix)) return nullptr;
   inbound_codecs::decoder decode;
   (void)run_codec([&]() -> std::optional<delivery_failure> {
@@ -219,9 +208,8 @@ std::shared_ptr<const arrivals::destination> arrivals::destination_of(actor_addr
     return std::nullopt;
   });
   if (!decode) return nullptr;
-  return std::make_shared<const destination>(destination{shared_from_this(), std::move(decode),
-                                                         type_named(name, decodable_names_max), std::move(to),
-                                                         std::move(link), std::move(old_peer)});
+  return std::make_shared<const destination>(destination{
+      shared_from_this(), std::move(decode), type_named(name, decodable_names_max), std::move(to), std::move(link)});
 }
 
 std::unique_ptr<actor_kernel::undecoded_message> arrivals::make_message(std::shared_ptr<const destination> to,
@@ -242,15 +230,6 @@ std::optional<delivery_failure> arrivals::offer(actor_kernel::endpoint* receiver
 std::optional<delivery_failure> arrivals::decode_here(const actor_address& to, std::string_view name,
                                                       byte_view content) const {
   return run_codec([&] { return codecs_->deliver(system_, to, name, content); });
-}
-
-std::optional<delivery_failure> arrivals::deliver(const actor_node& self, const delivery& incoming) const {
-  const tell& told = incoming.message;
-  const actor_address address{self, told.to.path, actor_incarnation{told.to.incarnation}};
-  auto to = destination_of(address, told.name, /*link=*/nullptr, incoming.from);
-  if (to == nullptr) return decode_here(address, told.name, told.content);
-  auto item = make_message(std::move(to), {.to = {}, .content = told.content}, system_.now());
-  return offer(kernel_->find(address.path, address.incarnation).get(), item);
 }
 
 void arrivals::stop(const actor_address& target, stop_when when) const {

@@ -30,12 +30,9 @@ class arrivals final : public std::enable_shared_from_this<arrivals> {
   /// Creates the `destination` for messages of the type `name` to the actor `to`. Returns null if messages of this type
   /// must be decoded with `decode_here`, instead of in their receiver's turn.
   ///
-  /// A failure in the receiver's turn is reported to the sender over `link`. For a sender whose release has no links,
-  /// pass a null `link`, and name the sender in `old_peer`. The node's actor then gets a `node_input::undelivered`
-  /// instead.
+  /// A failure in the receiver's turn is reported to the sender over `link`.
   [[nodiscard]] std::shared_ptr<const destination> destination_of(actor_address to, std::string_view name,
-                                                                  std::shared_ptr<peer_link> link,
-                                                                  actor_node old_peer = {}) const;
+                                                                  std::shared_ptr<peer_link> link) const;
   /// Returns the envelope for a mailbox. It keeps the buffer of `item` if it may, and otherwise copies the content.
   [[nodiscard]] static std::unique_ptr<actor_kernel::undecoded_message> make_message(
       std::shared_ptr<const destination> to, const links::message& item, instant arrival);
@@ -46,8 +43,6 @@ class arrivals final : public std::enable_shared_from_this<arrivals> {
   /// and for messages without a codec.
   [[nodiscard]] std::optional<delivery_failure> decode_here(const actor_address& to, std::string_view name,
                                                             byte_view content) const;
-  /// Delivers a message that did not arrive over a link, for example from a node whose release has no links.
-  [[nodiscard]] std::optional<delivery_failure> deliver(const actor_node& self, const delivery& incoming) const;
   /// Stops a user actor at the request of another node.
   void stop(const actor_address& target, stop_when when) const;
 

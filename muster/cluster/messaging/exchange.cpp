@@ -24,22 +24,21 @@ void exchange::handle(context&, const node_input::link_losses& input) { links_.r
 
 void exchange::handle(context&, node_input::link_message& input) {
   links_.report_losses(*input.link);
-  const delivery arrived{input.link->settings().peer, std::move(input.message)};
-  const auto& [to, name, content] = arrived.message;
-  if (name == link_notice::control) return owner_.on_control(arrived.from, content);
+  const actor_node& from = input.link->settings().peer;
+  const auto& [to, name, content] = input.message;
+  if (name == link_notice::control) return owner_.on_control(from, content);
   if (name == link_notice::undelivered) {
     if (auto failure = link_notice::decode_late_failure(content)) {
-      owner_.on_lost({{arrived.from, to.path, actor_incarnation{to.incarnation}},
+      owner_.on_lost({{from, to.path, actor_incarnation{to.incarnation}},
                       reason_of(failure->reason),
                       std::move(failure->name),
                       std::move(failure->asks),
-                      failure->is_reported,
                       /*request=*/nullptr,
                       std::move(failure->cause)});
     }
-  } else if (const auto failure = deliver(arrived)) {
+  } else if (const auto failure = deliver(from, input.message)) {
     input.link->report_late_failure({to.path, to.incarnation, name},
-                                    input.link->asks_of_peer(content, /*request=*/nullptr), *failure);
+                                    /*asks=*/{}, *failure);
   }
 }
 
@@ -53,35 +52,25 @@ void exchange::handle(context& self, const node_input::recheck_path& input) {
 
 void exchange::apply(context& self, const ready& effects) {
   links_.handle_effects(effects);
-  for (const delivery& delivery : effects.deliveries) {
-    if (const auto failure = deliver(delivery)) owner_.actors.handle_undelivered(delivery, *failure);
-  }
   for (const local_watch& request : effects.watches) {
     set_watched(self, request);
-  }
-  for (const local_stop& request : effects.stops) {
-    arrivals_->stop({owner_.self, request.target.path, actor_incarnation{request.target.incarnation}}, request.when);
   }
   for (const death_watch& watcher : effects.terminated) {
     watcher.notify_terminated();
   }
-  for (const lost_message& message : effects.lost_messages) {
-    owner_.on_lost(message);
-  }
 }
 
-std::optional<delivery_failure> exchange::deliver(const delivery& delivery) {
-  if (delivery.message.name == path_question::message_name) return answer_path_question(delivery);
-  return arrivals_->deliver(owner_.self, delivery);
+std::optional<delivery_failure> exchange::deliver(const actor_node& from, const tell& message) {
+  if (message.name == path_question::message_name) return answer_path_question(from, message);
+  return arrivals_->decode_here({owner_.self, message.to.path, actor_incarnation{message.to.incarnation}}, message.name,
+                                message.content);
 }
 
-std::optional<delivery_failure> exchange::answer_path_question(const delivery& question) {
-  byte_reader reader{question.message.content};
+std::optional<delivery_failure> exchange::answer_path_question(const actor_node& from, const tell& question) {
+  byte_reader reader{question.content};
   const actor_address asker = read_address(reader);
-  if (reader.failed() || asker.node != question.from || asker.path.size() > path_bytes_max) {
-    return delivery_failure::undecodable;
-  }
-  const std::string& path = question.message.to.path;
+  if (reader.failed() || asker.node != from || asker.path.size() > path_bytes_max) return delivery_failure::undecodable;
+  const std::string& path = question.to.path;
   byte_writer writer;
   path_codec<path_answer>::write({{owner_.self, path, paths_.answer(path)}}, writer);
   links_.tell(asker, path_answer::message_name, std::move(writer).take());

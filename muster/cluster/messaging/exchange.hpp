@@ -28,13 +28,13 @@ class exchange {
   void handle(context& self, const node_input::local_ended& input);
   void handle(context& self, const node_input::recheck_path& input);
 
-  /// Carries out the effects that concern links, deliveries, watches, stop requests and lost messages.
+  /// Carries out the effects that concern links and watches.
   void apply(context& self, const ready& effects);
 
  private:
-  [[nodiscard]] std::optional<delivery_failure> deliver(const delivery& delivery);
+  [[nodiscard]] std::optional<delivery_failure> deliver(const actor_node& from, const tell& message);
   /// Tells the sender of a `path_question` which actor lives at the local path that it asks about.
-  [[nodiscard]] std::optional<delivery_failure> answer_path_question(const delivery& question);
+  [[nodiscard]] std::optional<delivery_failure> answer_path_question(const actor_node& from, const tell& question);
   void set_watched(context& self, const local_watch& request);
 
   actor_system& system_;

@@ -14,10 +14,6 @@ namespace muster::cluster::guests {
 
 // --- Inputs of a member's node actor. ---
 
-/// Asks the node to find out whether a member that a guest contacts runs an old release.
-struct release_wanted {
-  actor_node member;
-};
 /// Reports that messages from guests have arrived while the node is leaving.
 struct late_traffic {
   link_traffic received;
@@ -63,7 +59,7 @@ struct keys_wanted {
   std::shared_ptr<std::promise<std::vector<key_count>>> answer;
 };
 
-using any_input = std::variant<release_wanted, late_traffic, guest_left, cluster_changed, looked_up, member_leaves,
-                               welcomed, line_failed, sought, key_wanted, keys_wanted>;
+using any_input = std::variant<late_traffic, guest_left, cluster_changed, looked_up, member_leaves, welcomed,
+                               line_failed, sought, key_wanted, keys_wanted>;
 
 }  // namespace muster::cluster::guests

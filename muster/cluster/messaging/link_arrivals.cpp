@@ -121,8 +121,7 @@ class batch_delivery {
 
   /// True if `item` is a request for a user actor, and must be rejected because this node is about to stop.
   [[nodiscard]] bool is_too_late(const links::message& item) const {
-    return incoming_.kernel().is_draining() && item.to.path.starts_with("/user/") &&
-           (is_of_request(item.record) || !link_->asks_of_peer(item.content, /*request=*/nullptr).empty());
+    return incoming_.kernel().is_draining() && item.to.path.starts_with("/user/") && is_of_request(item.record);
   }
 
   [[nodiscard]] delivery_failure refuse_incompatible(const resolved_header& header, const links::message& item) const {

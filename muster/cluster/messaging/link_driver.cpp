@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "muster/actor/kernel/kernel_state.hpp"
+#include "muster/actor/kernel/rejection.hpp"
 #include "muster/base/duration_text.hpp"
 #include "muster/cluster/messaging/buffer_cache.hpp"
 #include "muster/cluster/wire/frame.hpp"
 #include "muster/cluster/wire/link_notices.hpp"
-#include "muster/cluster/wire/old_requests.hpp"
 #include "muster/cluster/wire/request_header.hpp"
 
 namespace muster::cluster {
@@ -31,15 +31,10 @@ lost_message to_lost_message(const peer_link& lossy, const links::message& item,
   // message as a dead letter here.
   if (auto failure =
           item.to.name == link_notice::undelivered ? link_notice::decode_late_failure(item.content) : std::nullopt) {
-    return {address_at(link.self, item.to), reason_of(failure->reason), std::move(failure->name),
-            std::vector<std::uint64_t>{}, failure->is_reported};
+    return {address_at(link.self, item.to), reason_of(failure->reason), std::move(failure->name)};
   }
-  return {address_at(link.peer, item.to),
-          reason,
-          std::string{item.to.name},
-          lossy.lacks_records() ? asks_named_in(item.content, link.self) : std::vector<std::uint64_t>{},
-          /*is_reported=*/false,
-          decode_record(item.record, /*sender=*/nullptr, link.self, /*now=*/{}).request};
+  return {address_at(link.peer, item.to), reason, std::string{item.to.name},
+          /*asks=*/{}, decode_record(item.record, /*sender=*/nullptr, link.self, /*now=*/{}).request};
 }
 
 /// Sets `lost.cause` for a message that the receiving node has rejected without decoding it (`links::unreadable`).
@@ -78,8 +73,7 @@ std::shared_ptr<peer_link> make_link(const options& settings, const node_state& 
       .wake = [link_actor = std::move(link_actor)](
                   std::shared_ptr<peer_link> woken) { link_actor.tell(node_input::flush_link{std::move(woken)}); },
       .quota = std::move(quota)});
-  if (is_guest_name(self.name) || link->leads_to_guest()) link->open(/*has_records=*/true);
-  if (!settings.has_links) (void)link->fall_back();
+  if (is_guest_name(self.name) || link->leads_to_guest()) link->open();
   return link;
 }
 
@@ -122,11 +116,10 @@ void link_driver::end() {
 }
 
 void link_driver::handle_effects(const ready& effects) {
-  for (const auto& [node, has_links, has_records, release] : effects.link_decisions) {
+  for (const auto& [node, is_refused] : effects.link_decisions) {
     const auto link = state_.link_to(node);
     if (link == nullptr) continue;
-    link->set_release(release);
-    has_links ? link->open(has_records) : fall_back(*link);
+    is_refused ? refuse(*link) : link->open();
     (void)flush(link);
   }
   for (const auto& [node, envelope] : effects.link_controls) {
@@ -138,17 +131,14 @@ void link_driver::handle_effects(const ready& effects) {
   }
 }
 
-void link_driver::fall_back(peer_link& link) {
-  for (const links::loss& waiting : link.fall_back()) {
-    links::batch_reader reader{waiting.batch};
+void link_driver::refuse(peer_link& link) {
+  if (!link.refuse()) return report_losses(link);
+  for (const links::loss& unsent : link.take_losses()) {
+    links::batch_reader reader{unsent.batch};
     while (const auto entry = reader.next()) {
-      const links::message_header& to = entry->item.to;
-      const byte_view content = entry->item.content;
-      if (to.name == link_notice::stop) {
-        owner_.actors.stop(address_at(link.settings().peer, to), static_cast<stop_when>(content.front()));
-      } else if (!to.name.starts_with(link_notice::prefix)) {
-        owner_.actors.tell(address_at(link.settings().peer, to), to.name, {content.begin(), content.end()});
-      }
+      lost_message message = to_lost_message(link, entry->item, dead_letter_reason::unhandled);
+      message.cause = actor_kernel::old_member_refusal(link.settings().peer).message;
+      owner_.on_lost(message);
     }
   }
 }
@@ -244,10 +234,9 @@ void link_driver::report_losses(peer_link& link) {
 
 // --- the node's own messages, and leaving ---
 
-void link_driver::tell(const actor_address& to, std::string_view name, bytes content) {
-  const auto link = state_.link_to(to.node);
-  if (link && link->send({{to.path, to.incarnation.value(), name}, content}, {}) == peer_link::outcome::old_peer) {
-    owner_.actors.tell(to, name, std::move(content));
+void link_driver::tell(const actor_address& to, std::string_view name, byte_view content) {
+  if (const auto link = state_.link_to(to.node)) {
+    (void)link->send({{to.path, to.incarnation.value(), name}, content}, {});
   }
 }
 

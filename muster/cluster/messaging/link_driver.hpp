@@ -42,8 +42,7 @@ class link_driver {
   /// Updates `node_state::links` to match the members. Messages to members that are unreachable or gone are reported as
   /// lost.
   void handle_members(const member_snapshot& snapshot);
-  /// Opens the links to peers that turned out to support links, switches the other peers to `old_route`, and sends the
-  /// pending messages of the watch protocol.
+  /// Opens or refuses the links that have been decided, and sends the pending messages of the watch protocol.
   void handle_effects(const ready& effects);
   void handle_connection_lost(std::string_view address);
   /// Closes a link that is no longer in `node_state::links`.
@@ -61,14 +60,14 @@ class link_driver {
   [[nodiscard]] instant next_deadline() const noexcept { return next_tick_; }
 
   /// Sends one of the node's own protocol messages. If the message is lost, that may go unreported.
-  void tell(const actor_address& to, std::string_view name, bytes content);
+  void tell(const actor_address& to, std::string_view name, byte_view content);
   /// Calls `on_done` when all actor messages have been acknowledged or given up, or after `options::drain_timeout`. The
   /// timeout is extended while the links make progress.
   void finish_sending(std::function<void()> on_done);
 
  private:
   void write(const std::shared_ptr<peer_link>& link, const peer_link::effects& effects);
-  void fall_back(peer_link& link);
+  void refuse(peer_link& link);
 
   actor_system& system_;
   node_state& state_;

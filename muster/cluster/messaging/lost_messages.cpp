@@ -23,8 +23,7 @@ class dead_letter_target final : public actor_kernel::remote_target {
   }
 };
 
-/// True for control messages whose loss needs no report: the node resends them, or expects an older node to reject
-/// them.
+/// True for control messages whose loss needs no report, because the node resends them or their sender times out.
 bool is_sent_by_node(std::string_view name) {
   return name == actor_kernel::unanswered_name || name == path_question::message_name ||
          name == path_answer::message_name || name.starts_with(link_notice::prefix) ||
@@ -36,30 +35,20 @@ bool is_sent_by_node(std::string_view name) {
 void report_lost(actor_system& system, const lost_message& message) {
   if (is_sent_by_node(message.name)) return;
   const actor_kernel::endpoint_ptr to{new dead_letter_target{system.kernel(), message.to}};
-  if (!message.is_reported) {
-    system.dead_letters().publish(actor_kernel::refs::any(to), type_named(message.name, lost_names_max), message.reason,
-                                  message.cause);
-  }
+  system.dead_letters().publish(actor_kernel::refs::any(to), type_named(message.name, lost_names_max), message.reason,
+                                message.cause);
   if (message.reason == dead_letter_reason::unsendable && !message.cause.empty()) {
     // If the oversized message was an answer, fail its ask from here. The asking node has dropped the answer unread, so
     // it does not know which ask to fail.
     to->try_fail_ask({errc::limit_exceeded, fmt::format("the answer was rejected: {}", message.cause)});
   }
-  if (!message.asks) {
-    // A host with an old release cannot release the `reply_to` of a request that it cannot decode. So fail the ask
-    // here.
-    if (message.reason == dead_letter_reason::unhandled && to->stands_for_key()) {
-      system.kernel()->handle_unreadable(message.to.path, message.name);
-    }
-    return;
-  }
   using actor_kernel::delivery_status;
   const auto status = message.reason == dead_letter_reason::may_have_arrived ? delivery_status::unknown
                                                                              : delivery_status::not_delivered;
-  if (!message.request && message.asks->empty()) return;
+  if (!message.request && message.asks.empty()) return;
   const error cause = actor_kernel::error_of(message.reason, *to, message.name, message.cause);
   if (message.request) return fail_request(*system.kernel(), *message.request, cause, status);
-  for (const std::uint64_t number : *message.asks) {
+  for (const std::uint64_t number : message.asks) {
     if (const auto ask = system.kernel()->asks().find(number)) ask->handle_undelivered(message.to, cause, status);
   }
 }

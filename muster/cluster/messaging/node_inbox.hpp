@@ -70,8 +70,7 @@ class node_inbox {
   [[nodiscard]] counted_bytes reserve(std::size_t size_bytes) const { return {mailbox_bytes_, size_bytes}; }
   [[nodiscard]] std::size_t mailbox_bytes() const noexcept { return mailbox_bytes_->load(std::memory_order_relaxed); }
   [[nodiscard]] bool has_room(std::size_t size_bytes = 0) const noexcept;
-  /// Whether senders should pause. This is true well before the mailbox is full, because a full mailbox drops frames,
-  /// and releases without links do not resend them.
+  /// Whether senders should pause. This is true well before the mailbox is full, because a full mailbox drops frames.
   [[nodiscard]] bool wants_backpressure() const noexcept { return mailbox_bytes() > limits_.bytes_max / 16; }
 
   /// The number of frames that were dropped since the last call of `take_dropped_frames`.

@@ -25,7 +25,7 @@
 /// The actor may handle a message marked `may_run_inline` inside `tell`, on the sender's thread. Only messages that
 /// change registrations or go to other nodes have this mark. Handling the other messages there is unsafe: it may call
 /// user code, or stop the transport from one of the transport's own threads. Any message may be queued when the node
-/// ends. Only `remote_tell`, which carries a user's message, then becomes a dead letter.
+/// ends, and none then becomes a dead letter.
 namespace muster::cluster {
 
 class node_core;
@@ -73,12 +73,6 @@ struct connection_failed {
   std::string address;
   bool was_refused{false};
 };
-/// An outgoing frame that never left this process.
-struct frame_lost {
-  static constexpr bool skips_dead_letter = true;
-  std::string address;
-  shared_frame frame;
-};
 /// A small membership frame. It waits in the queue of `urgent` inputs, which has its own size limit.
 struct membership_received {
   bytes frame;
@@ -89,15 +83,6 @@ using urgent = std::variant<membership_received, connection_accepted, connection
 /// Wakes the node to handle its urgent inputs, or to notice that its program is ready.
 struct wake_up {
   static constexpr bool skips_dead_letter = true;
-};
-/// Reports that a message from another node could not be delivered, although it had already entered its receiver's
-/// mailbox.
-struct undelivered {
-  static constexpr bool skips_dead_letter = true;
-  actor_node from;
-  actor_key to;
-  std::string type_name;
-  delivery_failure reason{};
 };
 /// Asks the node's actor to write a link's pending packets.
 struct flush_link {
@@ -122,24 +107,10 @@ struct finish_sending {
   static constexpr bool skips_dead_letter = true;
   std::function<void()> on_done;
 };
-/// An outgoing message for a node whose release does not support links; see old_route.hpp.
-struct remote_tell {
-  static constexpr bool may_run_inline = true;
-  actor_address to;
-  std::string type_name;  ///< the `message_name` of the message's type
-  bytes content;
-  counted_bytes queued_bytes;
-  counted_bytes reserved_bytes;
-};
 struct remote_watch {
   static constexpr bool skips_dead_letter = true;
   death_watch watcher;
   bool is_wanted{true};  ///< true to start the watch, false to cancel it
-};
-struct remote_stop {
-  static constexpr bool skips_dead_letter = true;
-  actor_address target;
-  stop_when when{};
 };
 /// A local actor that other nodes watch has ended.
 struct local_ended {
@@ -234,14 +205,13 @@ struct tick {
 }  // namespace node_input
 
 using node_message =
-    std::variant<node_input::frame_received, node_input::gossip_received, node_input::frame_lost, node_input::wake_up,
-                 node_input::remote_tell, node_input::remote_watch, node_input::remote_stop, node_input::local_ended,
-                 node_input::recheck_path, node_input::run_callback, node_input::change_registrations,
-                 node_input::withdraw_more, node_input::inspect, node_input::subscription, node_input::gossip_interval,
-                 node_input::drain, node_input::leave, node_input::adopt_listeners, node_input::core_ended,
-                 node_input::tick, node_input::add_lease_holder, node_input::handed_over, node_input::undelivered,
-                 node_input::lease_requested, node_input::arbiter_answered, node_input::flush_link,
-                 node_input::link_losses, node_input::link_message, node_input::finish_sending,
+    std::variant<node_input::frame_received, node_input::gossip_received, node_input::wake_up, node_input::remote_watch,
+                 node_input::local_ended, node_input::recheck_path, node_input::run_callback,
+                 node_input::change_registrations, node_input::withdraw_more, node_input::inspect,
+                 node_input::subscription, node_input::gossip_interval, node_input::drain, node_input::leave,
+                 node_input::adopt_listeners, node_input::core_ended, node_input::tick, node_input::add_lease_holder,
+                 node_input::handed_over, node_input::lease_requested, node_input::arbiter_answered,
+                 node_input::flush_link, node_input::link_losses, node_input::link_message, node_input::finish_sending,
                  node_input::work_drained, node_input::about_guests>;
 
 }  // namespace muster::cluster

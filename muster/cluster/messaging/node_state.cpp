@@ -25,7 +25,6 @@ void node_state::configure(const actor_system& system, const options& settings,
   kernel = system.kernel();
   codecs = std::move(decoders);
   frame_bytes_max = settings.frame_bytes_max;
-  waiting_bytes_max = settings.waiting_bytes_max;
   gossip_options = settings.gossip;
   gossip_interval = settings.gossip.gossip_interval.count();
   gossip_interval_max = std::max(gossip::options{}.gossip_interval, settings.membership.removed_horizon / 12);

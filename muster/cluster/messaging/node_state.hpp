@@ -52,7 +52,6 @@ struct node_state {
   std::atomic<duration::rep> gossip_interval{0};  ///< the current interval
   duration gossip_interval_max{0};                ///< the limit for `node::set_gossip_interval`
   std::size_t frame_bytes_max{0};
-  std::size_t waiting_bytes_max{0};  ///< limits the outgoing messages for one member
 
   node_inbox inbox;
   actor_kernel::guarded<std::shared_ptr<const member_snapshot>> members;

@@ -10,7 +10,6 @@
 #include "muster/cluster/wire/frame.hpp"
 #include "muster/cluster/wire/inbound_codecs.hpp"
 #include "muster/cluster/wire/link_notices.hpp"
-#include "muster/cluster/wire/old_requests.hpp"
 #include "muster/cluster/wire/request_header.hpp"
 #include "muster/cluster/wire/shape_notice.hpp"
 #include "muster/links/credit_window.hpp"
@@ -33,9 +32,6 @@ constexpr std::size_t bytes_per_flush_max = std::size_t{256} * 1024;
 /// How many unhandled bytes a guest may have at a member before the guest applies backpressure to its own senders. It
 /// is half of the member's default limit (`guests::quota`), at which the member would stall the whole link.
 constexpr std::size_t guest_budget_bytes = std::size_t{16} * 1024 * 1024;
-/// The mailbox capacity that a guest assumes if a flow control credit reports none. Only a member that runs 0.6.0 sends
-/// a guest such a credit. That member stalls the guest's link when more than this many of the guest's messages wait.
-constexpr std::uint64_t old_member_capacity = 256;
 
 bytes link_frame_prefix(std::uint64_t cluster, const actor_node& from, const actor_node& to) {
   byte_writer payload;
@@ -130,8 +126,8 @@ peer_link::outcome peer_link::send(links::message item, const links::ordering& o
   const byte_view content = item.content;
   const bool is_tell = order.kind == links::ordering::role::plain && !is_of_request(item.record);
   return update([&](shared_state& locked) {
+    if (locked.is_refused) return outcome::refused;
     if (!locked.is_reachable) return outcome::unreachable;
-    if (locked.current == mode::old_peer) return outcome::old_peer;
     cores& parts = cores_of(locked);
     if (parts.out.held_bytes() + content.size() > setup_.held_bytes_max || parts.out.held_count() >= held_count_max) {
       return outcome::full;
@@ -139,7 +135,6 @@ peer_link::outcome peer_link::send(links::message item, const links::ordering& o
     if (parts.out.is_new_name(to.name)) announce_shape(parts.out, to.name);
     links::credit_window* const window = parts.windows.find(to.path);
     if (window != nullptr && window->has_credit()) item.has_credit = true;
-    if (lacks_records()) item.record = {};
     parts.out.add(item, order);
     if (window != nullptr) add_mark(parts.out, to, parts.windows.handle_sent(*window, content.size()));
     ++locked.traffic.sent;
@@ -153,7 +148,6 @@ peer_link::outcome peer_link::send_notice(const links::message_header& to, byte_
                                           const links::ordering& order) {
   return update([&](shared_state& locked) {
     if (locked.current == mode::closed) return outcome::unreachable;
-    if (locked.current == mode::old_peer) return outcome::old_peer;
     links::sender& out = cores_of(locked).out;
     if (out.held_bytes() > notice_factor * setup_.held_bytes_max || out.held_count() > notice_factor * held_count_max) {
       return outcome::full;
@@ -165,8 +159,8 @@ peer_link::outcome peer_link::send_notice(const links::message_header& to, byte_
 
 peer_link::outcome peer_link::check_room(const actor_address& to) {
   return update([&](shared_state& locked) {
+    if (locked.is_refused) return outcome::refused;
     if (!locked.is_reachable) return outcome::unreachable;
-    if (locked.current == mode::old_peer) return outcome::old_peer;
     cores& parts = cores_of(locked);
     // Require enough free space for the largest possible message, but for no more than half of the link's capacity.
     const std::size_t next_bytes = std::min(setup_.message_bytes_max, setup_.held_bytes_max / 2);
@@ -206,7 +200,7 @@ void peer_link::handle_packet(const links::packet& arrived, const batch_handler&
     std::optional<bytes> joined;
     auto batch = update([&](shared_state& locked) -> std::optional<byte_view> {
       if (locked.current == mode::closed) return std::nullopt;
-      open(locked, arrived.has_records);
+      locked.current = mode::open;
       cores& parts = cores_of(locked);
       parts.out.handle_ack(arrived.ack, setup_.clock.now());
       if (setup_.quota && setup_.quota->is_exhausted()) return parts.in.handle_packet(without_body(arrived));
@@ -232,8 +226,7 @@ void peer_link::handle_packet(const links::packet& arrived, const batch_handler&
   });
 }
 
-void peer_link::handle_credit(std::string_view path, links::progress credit) {
-  if (credit.capacity == 0 && is_guest_name(setup_.self.name)) credit.capacity = old_member_capacity;
+void peer_link::handle_credit(std::string_view path, const links::progress& credit) {
   state_.with([&](shared_state& locked) {
     if (links::credit_window* const window = locked.parts->windows.find(path)) {
       locked.parts->windows.handle_credit(*window, credit);
@@ -245,21 +238,6 @@ bool peer_link::handle_shape(std::string_view name, std::string_view shape) {
   // Remember an incompatible type. The set needs no size limit, because only a type that this node knows can be
   // incompatible.
   return setup_.codecs && !shapes_fit(shape, setup_.codecs->shape_of(name)) && incompatible_types_.emplace(name).second;
-}
-
-std::vector<std::uint64_t> peer_link::asks_of_peer(byte_view content,
-                                                   const actor_kernel::request_record* request) const {
-  if (lacks_records()) return asks_named_in(content, setup_.peer);
-  if (request == nullptr || !request->origin || *request->origin != setup_.peer) return {};
-  return {request->ask};
-}
-
-void peer_link::report_discarded(const links::message_header& to, byte_view content) {
-  auto asks = asks_of_peer(content, /*request=*/nullptr);
-  if (asks.empty()) return;
-  send_notice({to.path, to.incarnation, link_notice::undelivered},
-              link_notice::encode({delivery_failure::stopped, std::string{to.name}, std::move(asks),
-                                   /*is_reported=*/true}));
 }
 
 bool peer_link::report_late_failure(const links::message_header& to, std::vector<std::uint64_t> asks,
@@ -282,7 +260,7 @@ peer_link::effects peer_link::poll(shared_state& locked, instant now) const {
     if (!next && !receiver.must_acknowledge()) break;
     links::packet& packet = next ? *next : next.emplace(sender.empty_packet());
     packet.ack = receiver.take_ack();
-    packet.has_records = locked.current == mode::open && !lacks_records();
+    packet.has_records = true;
     byte_writer frame;
     frame.reserve(outgoing_prefix_.size() + header_bytes + packet.body.size());
     frame.raw(outgoing_prefix_);
@@ -337,25 +315,17 @@ std::vector<links::loss> peer_link::take_losses() {
       [](shared_state& locked) { return locked.parts ? locked.parts->out.take_losses() : std::vector<links::loss>{}; });
 }
 
-void peer_link::open(bool has_records) {
-  state_.with([&](shared_state& locked) { open(locked, has_records); });
+void peer_link::open() {
+  state_.with([](shared_state& locked) {
+    if (locked.current == mode::undecided) locked.current = mode::open;
+  });
 }
 
-void peer_link::open(shared_state& locked, bool has_records) {
-  if (locked.current != mode::undecided) return;
-  locked.current = mode::open;
-  lacks_records_ = !has_records;
-  if (!has_records && locked.parts) locked.parts->out.drop_records();
-}
-
-std::vector<links::loss> peer_link::fall_back() {
-  return state_.with([](shared_state& locked) -> std::vector<links::loss> {
-    if (locked.current != mode::undecided) return {};
-    locked.current = mode::old_peer;
-    if (!locked.parts) return {};
-    locked.traffic = {};
-    locked.parts->give_up();
-    return locked.parts->out.take_losses();
+bool peer_link::refuse() {
+  return state_.with([](shared_state& locked) {
+    locked.is_refused = true;
+    if (locked.parts) locked.parts->give_up();
+    return std::exchange(locked.current, mode::closed) == mode::undecided;
   });
 }
 

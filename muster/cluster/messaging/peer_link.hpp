@@ -1,6 +1,5 @@
 #pragma once
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -52,12 +51,7 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
     accepted,
     full,
     unreachable,
-    old_peer,  ///< the peer's release does not support links; see old_route.hpp
-  };
-  /// The messages for this peer that `old_route` has queued at the node's actor.
-  struct old_queue {
-    std::atomic<std::size_t> waiting_bytes{0};
-    std::atomic<std::size_t> reserved_bytes{0};  ///< the space that these messages will take in the transport's queue
+    refused,  ///< the peer's release is too old
   };
 
   explicit peer_link(setup settings);
@@ -66,14 +60,6 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
   ~peer_link();
 
   [[nodiscard]] const setup& settings() const noexcept { return setup_; }
-  [[nodiscard]] old_queue& queue_for_old_peer() noexcept { return old_queue_; }
-  /// True if the link is open and its peer runs 0.3.0 or 0.4.0. Requests on such a link carry no metadata, such as
-  /// their deadline (request_header.hpp).
-  [[nodiscard]] bool lacks_records() const noexcept { return lacks_records_.load(std::memory_order_relaxed); }
-
-  [[nodiscard]] peer_release release() const noexcept { return release_.load(std::memory_order_relaxed); }
-  void set_release(peer_release known) noexcept { release_.store(known, std::memory_order_relaxed); }
-
   [[nodiscard]] bool leads_to_guest() const noexcept { return setup_.quota != nullptr; }
 
   // --- senders ---
@@ -104,17 +90,11 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
   using batch_handler = std::function<delivered(byte_view batch, const std::shared_ptr<const bytes>& buffer)>;
   /// Calls `deliver` for each batch that is now in order. The calls of all threads are serialised.
   void handle_packet(const links::packet& arrived, const batch_handler& deliver);
-  void handle_credit(std::string_view path, links::progress credit);
+  void handle_credit(std::string_view path, const links::progress& credit);
   /// Compares the peer's shape (byte layout) of a message type with this node's. Returns true the first time that they
   /// are found to be incompatible. Call it, and `is_incompatible`, only from the `deliver` callback of `handle_packet`.
   bool handle_shape(std::string_view name, std::string_view shape);
   [[nodiscard]] bool is_incompatible(std::string_view name) const { return incompatible_types_.contains(name); }
-  /// The numbers of the peer's asks that wait for an answer to this message. `request` may be null.
-  [[nodiscard]] std::vector<std::uint64_t> asks_of_peer(byte_view content,
-                                                        const actor_kernel::request_record* request) const;
-  /// Tells the peer to fail the asks that wait for an answer to a discarded message. Call it when a message that has no
-  /// `request_record` becomes a dead letter because its receiver has stopped.
-  void report_discarded(const links::message_header& to, byte_view content);
   /// Tells the peer that a message failed after the link had accepted it, for example during decoding in its receiver's
   /// turn. Returns false if the report cannot be sent.
   bool report_late_failure(const links::message_header& to, std::vector<std::uint64_t> asks, delivery_failure reason,
@@ -130,7 +110,7 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
     std::vector<outgoing_packet> packets{};
     bool has_more{false};        ///< more packets are pending; call `flush` again, unless the transport has refused one
     bool has_losses{false};      ///< messages were lost; call `take_losses`
-    bool needs_decision{false};  ///< messages wait until the caller finds out whether the peer supports links
+    bool needs_decision{false};  ///< messages wait until the two nodes have agreed on the link
     bool starts_ticks{false};    ///< the link has become active; call `tick` periodically from now on
     // Only `tick` sets the remaining fields.
     bool ends_ticks{false};
@@ -143,23 +123,24 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
   void handle_connection_lost();
   [[nodiscard]] std::vector<links::loss> take_losses();
 
-  /// Opens the link, once the peer is known to support links.
-  void open(bool has_records);
-  /// Switches to `old_route`, because the peer does not support links. Returns the queued messages, none of which has
-  /// been sent.
-  [[nodiscard]] std::vector<links::loss> fall_back();
+  /// Opens the link, once the peer has offered or accepted it. The peer's first packet opens it too.
+  void open();
+  /// Closes the link permanently, because the peer's release is too old, and gives up its messages. Returns true if
+  /// none of them has been sent.
+  [[nodiscard]] bool refuse();
   /// A link to a peer that has become unreachable gives up its messages, and accepts none until the peer is back.
   void set_reachable(bool is_reachable);
   /// Closes the link permanently, and gives up its messages.
   void close();
 
  private:
-  enum class mode : std::uint8_t { undecided, open, old_peer, closed };
+  enum class mode : std::uint8_t { undecided, open, closed };
   struct cores;
   struct shared_state {
     std::unique_ptr<cores> parts;  ///< made on first use, because most pairs of nodes exchange no messages
     mode current{mode::undecided};
     bool is_reachable{true};
+    bool is_refused{false};
     bool is_flush_requested{false};
     bool is_ticking{false};
     link_traffic traffic{};
@@ -168,7 +149,6 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
   /// Calls `change` under the lock, and then wakes the node's actor if it has work.
   template <typename Change>
   auto update(Change&& change);
-  void open(shared_state& locked, bool has_records);
   void announce_shape(links::sender& out, std::string_view name) const;
   [[nodiscard]] cores& cores_of(shared_state& locked) const;
   [[nodiscard]] static bool has_work(const shared_state& locked) noexcept;
@@ -177,9 +157,6 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
   const setup setup_;
   const bytes outgoing_prefix_;  // the bytes that precede the packet in a frame
   const bytes incoming_prefix_;
-  std::atomic<peer_release> release_{peer_release::unknown};
-  old_queue old_queue_;
-  std::atomic<bool> lacks_records_{false};  // written under the lock of `state_`
   /// This lock is held during a delivery, which may send on any link. So it must not be taken while `state_` is locked,
   /// and the node's actor never takes it.
   actor_kernel::guarded<std::monostate> delivery_;

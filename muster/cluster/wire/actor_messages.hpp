@@ -28,7 +28,7 @@ struct actor_key {
   friend auto operator<=>(const actor_key&, const actor_key&) = default;
 };
 
-/// A message for an actor of the receiving node.
+/// A message for an actor of the receiving node. In an envelope, it only offers or accepts a link.
 struct tell {
   actor_key to;
   std::string name;  ///< the `message_name` of the message's type
@@ -94,11 +94,13 @@ struct stop_request {
   friend bool operator==(const stop_request&, const stop_request&) = default;
 };
 
+/// A message's position is its kind on the wire. So `undelivered` and `stop_request` keep their places, although no
+/// supported release sends them.
 using actor_message = std::variant<tell, undelivered, watch, watching, watch_refused, unwatch, unwatched, ended,
                                    ended_heard, stop_request>;
 
-/// The payload of a frame that carries an `actor_message`. `to` is the incarnation of the receiving node. `sequence`
-/// numbers the envelopes from one node to another. It starts again at 1 when either node gets a new incarnation.
+/// The payload of a frame or of a `link_notice::control`. `to` is the incarnation of the receiving node. `sequence`
+/// counts the frames from 1, and is always 1 inside a link. A receiver only checks that it is not 0.
 struct actor_envelope {
   std::uint64_t to{0};
   std::uint64_t sequence{0};

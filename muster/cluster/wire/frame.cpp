@@ -58,10 +58,4 @@ result<frame_view> decode_frame(byte_view frame) {
   return out;
 }
 
-bool is_link_frame(byte_view frame) {
-  const auto decoded = decode_frame(frame);
-  return decoded && decoded->header.layer == channel::actors && !decoded->payload.empty() &&
-         decoded->payload.front() == link_version;
-}
-
 }  // namespace muster::cluster

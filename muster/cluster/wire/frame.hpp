@@ -45,7 +45,5 @@ struct frame_view {
 [[nodiscard]] inline bool has_layer(byte_view frame, channel layer) noexcept {
   return frame.size() > 1 && frame[1] == static_cast<std::uint8_t>(layer);
 }
-/// Whether the frame has a valid header and belongs to a link (see `link_version`).
-[[nodiscard]] bool is_link_frame(byte_view frame);
 
 }  // namespace muster::cluster

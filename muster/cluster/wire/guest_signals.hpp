@@ -71,7 +71,7 @@ struct request {
 struct listed_member {
   member state;
   bool is_hidden{false};  ///< the member's actors appear in a listing's `all_refs`, but not in `refs`
-  bool is_old{false};
+  bool is_old{false};     ///< unused; a gateway sends false, because a guest of 0.9.0 reads it
 };
 using member_list = std::vector<listed_member>;
 

@@ -8,16 +8,14 @@
 namespace muster::cluster {
 namespace {
 
-constexpr std::uint8_t records_bit = 0x01;
+constexpr std::uint8_t records_bit = 0x01;  // always set, because 0.9.0 otherwise sends no records
 constexpr std::uint8_t current_bit = 0x02;
 
 }  // namespace
 
 link_greeting greeting_of(const options& own) {
-  if (!own.has_records) return {};
   const bool has_arbiter = !own.arbiter_record.empty();
-  link_greeting out{.has_records = true,
-                    .settings = {{"cluster.keep-majority", own.membership.keep_majority ? "true" : "false"},
+  link_greeting out{.settings = {{"cluster.keep-majority", own.membership.keep_majority ? "true" : "false"},
                                  {"cluster.arbiter", has_arbiter ? own.arbiter_record : "none"}},
                     .is_current = true};
   if (own.membership.keep_majority) {
@@ -29,9 +27,8 @@ link_greeting greeting_of(const options& own) {
 }
 
 bytes encode(const link_greeting& greeting) {
-  if (greeting == link_greeting{}) return {};
   byte_writer out;
-  out.u8((greeting.has_records ? records_bit : 0) | (greeting.is_current ? current_bit : 0));
+  out.u8(records_bit | (greeting.is_current ? current_bit : 0));
   out.size(greeting.settings.size());
   for (const auto& [name, value] : greeting.settings) {
     out.string(name);
@@ -43,7 +40,7 @@ bytes encode(const link_greeting& greeting) {
 link_greeting decode_link_greeting(byte_view input) {
   byte_reader in{input};
   const std::uint8_t flags = in.u8();
-  link_greeting out{.has_records = (flags & records_bit) != 0, .is_current = (flags & current_bit) != 0};
+  link_greeting out{.is_current = (flags & current_bit) != 0};
   for (std::size_t left = in.count(/*item_bytes_min=*/2); left > 0 && !in.failed(); --left) {
     const std::string_view name = in.string();
     out.settings.emplace(name, in.string());

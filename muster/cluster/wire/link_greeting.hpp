@@ -9,14 +9,12 @@
 
 namespace muster::cluster {
 
-/// The information about itself that a node sends when it offers or accepts a link. Releases before 0.5.0 send none.
-/// Internal to this folder.
+/// The information about itself that a node sends when it offers or accepts a link. Internal to this folder.
 struct link_greeting {
-  bool has_records{false};  ///< the node understands a message's request and trace metadata (request_header.hpp)
   /// The settings on which all members must agree, or else a singleton may run twice. The keys are the names shown in
   /// the log, usually those of the properties.
   std::map<std::string, std::string> settings{};
-  bool is_current{false};  ///< the node runs release 0.6.0 or later; see `peer_release`
+  bool is_current{false};  ///< false if the node runs 0.5.0 or earlier, and must be refused
 
   friend bool operator==(const link_greeting&, const link_greeting&) = default;
 };

@@ -9,14 +9,18 @@ namespace {
 
 using names = std::vector<std::string>;
 
-TEST(a_link_greeting, has_the_golden_bytes_and_an_old_node_has_none) {
-  const link_greeting sample{.has_records = true, .settings = {{"a", "1"}}};
+TEST(a_link_greeting, has_the_golden_bytes) {
+  const link_greeting sample{.settings = {{"a", "1"}}};
   const bytes golden = tests::golden("links-2").at("greeting");
   EXPECT_EQ(tests::as_hex(encode(sample)), tests::as_hex(golden));
   EXPECT_EQ(decode_link_greeting(golden), sample);
   for (std::size_t size = 0; size < golden.size(); ++size) {
     EXPECT_EQ(decode_link_greeting(byte_view{golden}.first(size)), link_greeting{});
   }
+}
+
+TEST(a_link_greeting, sets_the_two_flags_that_its_receiver_expects) {
+  EXPECT_EQ(encode(greeting_of({})).front(), 0x03);
 }
 
 TEST(the_record_of_a_request, has_the_golden_bytes) {

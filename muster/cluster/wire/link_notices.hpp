@@ -15,7 +15,7 @@ namespace muster::cluster::link_notice {
 inline constexpr std::string_view prefix = "muster.link.";
 
 /// `offer` and `accept` negotiate a link. Each is sent as a `tell` in an `actor_envelope` to `offer_path`, where no
-/// actor lives. So a node that does not support links answers an offer with `undelivered`.
+/// actor lives. They are the only messages of this layer that travel outside a link.
 inline constexpr std::string_view offer = "muster.link.offer";
 inline constexpr std::string_view accept = "muster.link.accept";
 inline constexpr std::string_view offer_path = "/system/cluster/link";
@@ -43,10 +43,9 @@ inline constexpr std::string_view shape_path = "/system/cluster/shapes";
 struct late_failure {
   delivery_failure reason{};
   std::string name;
-  std::vector<std::uint64_t> asks;  ///< the sending node's asks that must fail; see `peer_link::asks_of_peer`
-  /// The receiving node has already published the dead letter, so the sender only fails `asks`.
-  bool is_reported{false};
-  std::string cause{};  ///< why the content could not be read; releases before 0.8.0 neither send nor read it
+  std::vector<std::uint64_t> asks;  ///< the sending node's asks that must fail
+  bool is_reported{false};          ///< unused, but it has a byte before `cause`
+  std::string cause{};              ///< why the content could not be read
 
   friend bool operator==(const late_failure&, const late_failure&) = default;
 };
