@@ -45,9 +45,6 @@ class listed_seeds final : public transport {
     return address == source_.seed ? send_to_listed(channel, frame) : inner_->enqueue(address, channel, frame);
   }
   void flush(const std::string& address, channel channel) override { inner_->flush(address, channel); }
-  [[nodiscard]] bool has_room(const std::string& address, channel channel, std::size_t frame_bytes) const override {
-    return inner_->has_room(address, channel, frame_bytes);
-  }
   [[nodiscard]] std::size_t in_flight_bytes(const std::string& address, channel channel) const override {
     return inner_->in_flight_bytes(address, channel);
   }

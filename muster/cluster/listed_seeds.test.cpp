@@ -16,7 +16,6 @@ class listed_seeds_test : public ::testing::Test {
       sent.push_back(to);
       return send_outcome::accepted;
     }
-    bool has_room(const std::string&, channel, std::size_t) const override { return true; }
     void disconnect(const std::string& address) override { closed.push_back(address); }
     void handle_frame(bytes, std::string_view) override { sent.emplace_back("back"); }
     void handle_connection_lost(std::string_view) override {}

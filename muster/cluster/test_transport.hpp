@@ -129,13 +129,12 @@ class memory_network {
     }
     send_outcome send(const std::string& address, channel channel, const shared_frame& frame) override {
       if (receiver_ == nullptr) return send_outcome::accepted;  // stopped: drop it silently
-      if (!has_room(address, channel, frame->size())) return send_outcome::refused;
+      if (in_flight_bytes(address, channel) + frame->size() > network_.in_flight_bytes_max) {
+        return send_outcome::refused;
+      }
       const auto alias = network_.aliases_.find(address);
       network_.transmit(*this, alias != network_.aliases_.end() ? alias->second : address, channel, frame);
       return send_outcome::accepted;
-    }
-    bool has_room(const std::string& address, channel channel, std::size_t frame_bytes) const override {
-      return in_flight_bytes(address, channel) + frame_bytes <= network_.in_flight_bytes_max;
     }
     std::size_t in_flight_bytes(const std::string& address, channel channel) const override {
       const auto found = in_flight_->find({address, channel});

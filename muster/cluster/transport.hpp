@@ -61,11 +61,6 @@ class transport_receiver {
   virtual void handle_connection_refused(std::string_view address) = 0;
   /// Another process listens at this address, though it may not answer yet. A transport need not report this.
   virtual void handle_connection_accepted(std::string_view /*address*/) {}
-  /// A frame that `send` had accepted never left this process.
-  virtual void handle_frame_lost(std::string_view address, const shared_frame& frame) {
-    (void)address;
-    (void)frame;
-  }
   /// Whether the receiver has a backlog of frames of this kind. If so, the transport may briefly stop reading from that
   /// connection, to apply backpressure.
   [[nodiscard]] virtual bool wants_pause_after(byte_view /*frame*/) const { return false; }
@@ -93,8 +88,6 @@ class transport {
     return send(address, channel, frame);
   }
   virtual void flush(const std::string& /*address*/, channel) {}
-  /// Whether `send` would accept this many bytes now. Thread-safe.
-  [[nodiscard]] virtual bool has_room(const std::string& address, channel channel, std::size_t frame_bytes) const = 0;
   /// The number of bytes that `send` has accepted but not sent yet. Thread-safe.
   [[nodiscard]] virtual std::size_t in_flight_bytes(const std::string& /*address*/, channel) const { return 0; }
 

@@ -62,7 +62,7 @@ TEST(framing, a_frame_is_unsent_until_its_last_byte_is_written) {
   ASSERT_TRUE(queue.push(std::make_shared<const bytes>(10), 4096) && queue.push(second, 4096));
   queue.handle_written(joined(queue.next_bytes()).size() - 1);
   EXPECT_EQ(joined(queue.next_bytes()).size(), 1U);
-  EXPECT_EQ(queue.take_unsent(), std::deque{second});
+  EXPECT_EQ(queue.clear(), 1U);
   EXPECT_TRUE(queue.next_bytes().empty());
 }
 

@@ -87,10 +87,6 @@ void receiver_gate::handle_connection_accepted(std::string_view address) const {
   with_receiver([&](cluster::transport_receiver& receiver) { receiver.handle_connection_accepted(address); });
 }
 
-void receiver_gate::handle_frame_lost(std::string_view address, const cluster::shared_frame& frame) const {
-  with_receiver([&](cluster::transport_receiver& receiver) { receiver.handle_frame_lost(address, frame); });
-}
-
 std::string link_context::expected_name_at(const std::string& address) const {
   const std::lock_guard lock{mutex_};
   const auto found = expected_names_.find(address);

@@ -45,7 +45,6 @@ class receiver_gate {
   void handle_connection_lost(std::string_view address) const;
   void handle_connection_refused(std::string_view address) const;
   void handle_connection_accepted(std::string_view address) const;
-  void handle_frame_lost(std::string_view address, const cluster::shared_frame& frame) const;
 
  private:
   /// Calls `function(receiver)`, unless this object is closed.

@@ -130,10 +130,8 @@ void outgoing_link::end_connection(ending how) {
   connection_ = nullptr;
   can_write_ = false;
   ++ended_connections_;
-  auto unsent = queue_.take_unsent();
-  context_->counters.lost += unsent.size();
-  context_->loop.post([context = context_, address = address_, frames = std::move(unsent), how] {
-    for (const auto& frame : frames) context->receiver.handle_frame_lost(address, frame);
+  context_->counters.lost += queue_.clear();
+  context_->loop.post([context = context_, address = address_, how] {
     if (how == ending::lost) context->receiver.handle_connection_lost(address);
     if (how == ending::refused) context->receiver.handle_connection_refused(address);
     context->remove_connection();

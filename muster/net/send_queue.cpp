@@ -37,11 +37,9 @@ void send_queue::handle_written(std::size_t byte_count) {
   }
 }
 
-std::deque<cluster::shared_frame> send_queue::take_unsent() {
-  std::deque<cluster::shared_frame> out;
-  for (request& unsent : std::exchange(requests_, {})) out.push_back(std::move(unsent.frame));
+std::size_t send_queue::clear() {
   in_flight_bytes_ = written_bytes_ = 0;
-  return out;
+  return std::exchange(requests_, {}).size();
 }
 
 }  // namespace muster::net

@@ -22,8 +22,8 @@ class send_queue {
   /// the end.
   [[nodiscard]] byte_parts next_bytes() const;
   void handle_written(std::size_t byte_count);
-  /// Empties the queue, and returns the frames that were not written completely.
-  [[nodiscard]] std::deque<cluster::shared_frame> take_unsent();
+  /// Empties the queue, and returns the number of frames that were not written completely.
+  [[nodiscard]] std::size_t clear();
 
   /// The total size of the queued frames, plus `cluster::transport_overhead_bytes_max` for each.
   [[nodiscard]] std::size_t in_flight_bytes() const noexcept { return in_flight_bytes_; }

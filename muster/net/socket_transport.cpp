@@ -89,9 +89,6 @@ class socket_transport final : public counting_transport {
     if (const auto link = find(address, channel)) link->flush();
   }
 
-  bool has_room(const std::string& address, cluster::channel channel, std::size_t frame_bytes) const override {
-    return net::has_room(in_flight_bytes(address, channel), frame_bytes, options_.in_flight_bytes_max);
-  }
   std::size_t in_flight_bytes(const std::string& address, cluster::channel channel) const override {
     if (const auto link = find(address, channel)) return link->in_flight_bytes();
     const auto open = line::find(*context_, address);

@@ -154,7 +154,6 @@ TEST(socket_transport, delivers_all_frames_of_a_guest_in_order_after_its_socket_
     }
     void handle_connection_lost(std::string_view) override {}
     void handle_connection_refused(std::string_view) override {}
-    void handle_frame_lost(std::string_view, const cluster::shared_frame&) override {}
     testing::inbox frames;
     std::shared_future<void> resumed;
   };

@@ -100,15 +100,14 @@ TEST(cluster_transport, drops_oversized_frames_in_both_directions) {
 TEST(cluster_transport, limits_the_bytes_queued_while_connecting) {
   const test_node a{options_with_in_flight_limit(64 * 1024)};
   const raw_peer silent;  // never accepts, so `a` stays connecting
-  EXPECT_TRUE(a.transport->has_room(silent.address(), channel::actors, 8000));
   std::size_t accepted = 0;
   while (a.send(silent.address(), std::string(8000, 'x'), channel::actors) == send_outcome::accepted) ++accepted;
   EXPECT_EQ(accepted, 7U);  // eight frames and their overhead would exceed 64 KiB
-  EXPECT_FALSE(a.transport->has_room(silent.address(), channel::actors, 8000));
   EXPECT_EQ(a.transport->counters().refused, 1U);
   // Other peers and other channels still have room.
-  EXPECT_TRUE(a.transport->has_room(silent.address(), channel::gossip, 8000));
-  EXPECT_TRUE(a.transport->has_room("tcp -h 127.0.0.1 -p 1", channel::actors, 8000));
+  EXPECT_EQ(a.send(silent.address(), std::string(8000, 'x'), channel::gossip), send_outcome::accepted);
+  const raw_peer other;
+  EXPECT_EQ(a.send(other.address(), std::string(8000, 'x'), channel::actors), send_outcome::accepted);
 }
 
 TEST(cluster_transport, limits_the_bytes_in_flight_to_a_peer_that_does_not_read) {
@@ -130,8 +129,7 @@ TEST(cluster_transport, limits_the_bytes_in_flight_to_a_peer_that_does_not_read)
   EXPECT_TRUE(a.receiver->wait_for_loss(stalled.address()));
   EXPECT_TRUE(eventually([&] { return a.transport->in_flight_bytes(stalled.address(), channel::gossip) == 0; }));
   EXPECT_GT(a.transport->counters().lost, 0U);
-  EXPECT_TRUE(a.receiver->wait_for_lost_frames(1));
-  EXPECT_TRUE(a.transport->has_room(stalled.address(), channel::gossip, frame.size()));
+  EXPECT_EQ(a.send(stalled.address(), frame), send_outcome::accepted);
 }
 
 TEST(cluster_transport, reports_a_refused_connection) {
@@ -155,19 +153,15 @@ TEST(cluster_transport, reports_a_broken_connection) {
   EXPECT_TRUE(a.receiver->wait_for_loss(dying.address()));
 }
 
-TEST(cluster_transport, reports_each_frame_that_it_drops_when_it_cannot_connect) {
+TEST(cluster_transport, counts_each_frame_that_it_drops_when_it_cannot_connect) {
   transport_options settings;
   settings.connect_timeout = 100ms;
   const test_node a{settings};
   const raw_peer silent;
   ASSERT_EQ(a.send(silent.address(), "first", channel::actors), send_outcome::accepted);
   ASSERT_EQ(a.send(silent.address(), "second", channel::actors), send_outcome::accepted);
-  ASSERT_TRUE(a.receiver->wait_for_lost_frames(2));
-  const auto dropped = a.receiver->lost_frames();
-  ASSERT_EQ(dropped.size(), 2U);
-  EXPECT_EQ(dropped[0].text, "first");
-  EXPECT_EQ(dropped[1].text, "second");
-  for (const auto& frame : dropped) EXPECT_EQ(frame.address, silent.address());
+  ASSERT_TRUE(a.receiver->wait_for_loss(silent.address()));
+  EXPECT_EQ(a.transport->counters().lost, 2U);
 }
 
 TEST(cluster_transport, does_not_take_a_node_for_dead_because_its_address_leads_to_this_process) {
@@ -177,7 +171,7 @@ TEST(cluster_transport, does_not_take_a_node_for_dead_because_its_address_leads_
   ASSERT_TRUE(a.receiver->wait_for_loss(a.address));
   EXPECT_TRUE(a.log.wait_for("node_address_is_own", a.address, "not to 'b'"));
   EXPECT_TRUE(a.receiver->received().empty());
-  EXPECT_EQ(a.receiver->lost_frames().size(), 1U);
+  EXPECT_EQ(a.transport->counters().lost, 1U);
   EXPECT_EQ(a.receiver->refusals(), 0U);
 }
 

@@ -49,10 +49,6 @@ class inbox final : public cluster::transport_receiver {
     bytes frame;
     std::string name;
   };
-  struct lost_frame {
-    std::string address;
-    std::string text;
-  };
 
   void handle_frame(bytes frame, std::string_view authenticated_name) override {
     update([&] { received_.push_back({std::move(frame), std::string{authenticated_name}}); });
@@ -62,9 +58,6 @@ class inbox final : public cluster::transport_receiver {
   }
   void handle_connection_refused(std::string_view address) override {
     update([&] { refused_addresses_.emplace_back(address); });
-  }
-  void handle_frame_lost(std::string_view address, const cluster::shared_frame& frame) override {
-    update([&] { lost_frames_.push_back({std::string{address}, std::string(frame->begin(), frame->end())}); });
   }
   [[nodiscard]] bool wants_pause_after(byte_view) const override { return wants_pauses; }
 
@@ -79,16 +72,9 @@ class inbox final : public cluster::transport_receiver {
   [[nodiscard]] bool wait_for_refusal(const std::string& address) const {
     return wait([&] { return std::ranges::find(refused_addresses_, address) != refused_addresses_.end(); });
   }
-  [[nodiscard]] bool wait_for_lost_frames(std::size_t count) const {
-    return wait([&] { return lost_frames_.size() >= count; });
-  }
   [[nodiscard]] std::vector<received_frame> received() const {
     const std::lock_guard lock{mutex_};
     return received_;
-  }
-  [[nodiscard]] std::vector<lost_frame> lost_frames() const {
-    const std::lock_guard lock{mutex_};
-    return lost_frames_;
   }
   [[nodiscard]] std::size_t refusals() const {
     const std::lock_guard lock{mutex_};
@@ -115,7 +101,6 @@ class inbox final : public cluster::transport_receiver {
   mutable std::mutex mutex_;
   mutable std::condition_variable changed_;
   std::vector<received_frame> received_;
-  std::vector<lost_frame> lost_frames_;
   std::vector<std::string> lost_addresses_;
   std::vector<std::string> refused_addresses_;
 };

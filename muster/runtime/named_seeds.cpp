@@ -95,10 +95,6 @@ send_outcome named_seeds::enqueue(const std::string& address, channel channel, c
   return queue_for_lookup(address, channel, frame) ? send_outcome::accepted : inner_->enqueue(address, channel, frame);
 }
 
-bool named_seeds::has_room(const std::string& address, channel channel, std::size_t frame_bytes) const {
-  return inner_->has_room(address, channel, frame_bytes);
-}
-
 void named_seeds::expect(const std::string& address, std::string_view name) {
   {
     const std::lock_guard lock{mutex_};

@@ -40,7 +40,6 @@ class named_seeds final : public transport, public std::enable_shared_from_this<
   [[nodiscard]] send_outcome send(const std::string& address, channel channel, const shared_frame& frame) override;
   [[nodiscard]] send_outcome enqueue(const std::string& address, channel channel, const shared_frame& frame) override;
   void flush(const std::string& address, channel channel) override { inner_->flush(address, channel); }
-  [[nodiscard]] bool has_room(const std::string& address, channel channel, std::size_t frame_bytes) const override;
   [[nodiscard]] std::size_t in_flight_bytes(const std::string& address, channel channel) const override {
     return inner_->in_flight_bytes(address, channel);
   }

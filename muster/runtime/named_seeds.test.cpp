@@ -18,7 +18,6 @@ class recording_transport final : public transport {
     sent.emplace_back(to, std::string{frame->begin(), frame->end()});
     return send_outcome::accepted;
   }
-  bool has_room(const std::string&, channel, std::size_t) const override { return true; }
 
   std::string own_address{"tcp -h 10.0.0.1 -p 4070"};
   std::vector<std::pair<std::string, std::string>> sent;

@@ -20,7 +20,6 @@ class tunnel_actor::tunnel final : public transport {
   send_outcome send(const std::string& peer, channel, const shared_frame& frame) override {
     return owner_.send_frame(peer, *frame);
   }
-  [[nodiscard]] bool has_room(const std::string&, channel, std::size_t) const override { return true; }
 
  private:
   tunnel_actor& owner_;

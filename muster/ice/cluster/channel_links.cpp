@@ -22,10 +22,6 @@ send_outcome channel_links::send(const std::string& address, const cluster::shar
   }
 }
 
-bool channel_links::has_room(const std::string& address, std::size_t frame_bytes) const {
-  return net::has_room(in_flight_bytes(address), frame_bytes, in_flight_bytes_max_);
-}
-
 std::size_t channel_links::in_flight_bytes(const std::string& address) const {
   const auto link = find(address);
   return link ? link->in_flight_bytes() : 0;

@@ -23,7 +23,6 @@ class channel_links final : public std::enable_shared_from_this<channel_links> {
                 std::size_t in_flight_bytes_max);
 
   [[nodiscard]] cluster::send_outcome send(const std::string& address, const cluster::shared_frame& frame);
-  [[nodiscard]] bool has_room(const std::string& address, std::size_t frame_bytes) const;
   [[nodiscard]] std::size_t in_flight_bytes(const std::string& address) const;
   /// Closes the connection to `address` unless it leads to the expected node. Call this after
   /// `cluster::transport::expect` has declared which node that is.

@@ -143,11 +143,11 @@ void cluster_link::transmit(Muster::ClusterNodePrx& proxy, const cluster::shared
   try {
     proxy.deliverAsync(
         to_range(*frame), /*response=*/nullptr,
-        // If sending fails, report only the frame as lost. `handle_closed` reports the loss of the connection.
-        [self, frame](const std::exception_ptr&) { self->report_lost(frame); },
+        // If sending fails, count only the frame as lost. `handle_closed` reports the loss of the connection.
+        [self, frame](const std::exception_ptr&) { self->count_lost(frame); },
         [self, size](bool /*sent_synchronously*/) { self->release_in_flight(size); });
   } catch (const Ice::LocalException&) {
-    report_lost(frame);
+    count_lost(frame);
   }
 }
 
@@ -155,14 +155,13 @@ void cluster_link::release_in_flight(std::size_t frame_bytes) noexcept {
   in_flight_bytes_.fetch_sub(frame_bytes + flight_overhead_bytes);
 }
 
-void cluster_link::report_lost(const cluster::shared_frame& frame) {
+void cluster_link::count_lost(const cluster::shared_frame& frame) {
   ++context_->counters.lost;
   release_in_flight(frame->size());
-  context_->receiver.handle_frame_lost(address_, frame);
 }
 
-void cluster_link::report_all_lost(const std::deque<cluster::shared_frame>& frames) {
-  for (const auto& frame : frames) report_lost(frame);
+void cluster_link::count_all_lost(const std::deque<cluster::shared_frame>& frames) {
+  for (const auto& frame : frames) count_lost(frame);
 }
 
 bool cluster_link::leads_to_self(const Ice::ConnectionPtr& connection) const {
@@ -314,7 +313,7 @@ void cluster_link::handle_not_connected(const dial& attempt) {
     dropped.swap(queue_);
     is_closing = is_closing_;
   }
-  report_all_lost(dropped);
+  count_all_lost(dropped);
   const bool is_refused = attempt.plan.is_refused();
   const error failure = is_refused ? error{errc::unavailable, attempt.reason}
                                    : attempt.rejection.value_or(error{errc::io_error, attempt.reason});
@@ -347,7 +346,7 @@ void cluster_link::handle_closed(const Ice::ConnectionPtr& connection) {
     should_connect = !queue_.empty();
     state_ = should_connect ? state::connecting : state::idle;
   }
-  report_all_lost(dropped);
+  count_all_lost(dropped);
   if (!is_closing && (reason != close_reason::none || close_kind_of(connection) == close_kind::broken)) {
     context_->receiver.handle_connection_lost(address_);
   }

@@ -85,8 +85,8 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
   void send_queued_frames();
   void transmit(Muster::ClusterNodePrx& proxy, const cluster::shared_frame& frame);
   void release_in_flight(std::size_t frame_bytes) noexcept;
-  void report_all_lost(const std::deque<cluster::shared_frame>& frames);
-  void report_lost(const cluster::shared_frame& frame);
+  void count_all_lost(const std::deque<cluster::shared_frame>& frames);
+  void count_lost(const cluster::shared_frame& frame);
   [[nodiscard]] bool leads_to_self(const Ice::ConnectionPtr& connection) const;
   /// Returns `own_address` or `misnamed` if the connection does not lead to the node `expected_name`, otherwise `none`.
   /// Call it with `mutex_` held.

@@ -232,10 +232,6 @@ cluster::send_outcome cluster_transport::send(const std::string& address, cluste
   return parts_->send(address, channel, frame);
 }
 
-bool cluster_transport::has_room(const std::string& address, cluster::channel channel, std::size_t frame_bytes) const {
-  return parts_->links_of(channel).has_room(address, frame_bytes);
-}
-
 void cluster_transport::connect(const std::string& address, cluster::channel channel) {
   parts_->connect(address, channel);
 }

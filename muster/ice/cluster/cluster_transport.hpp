@@ -41,8 +41,6 @@ class cluster_transport final : public net::counting_transport {
   void stop() override;
   [[nodiscard]] cluster::send_outcome send(const std::string& address, cluster::channel channel,
                                            const cluster::shared_frame& frame) override;
-  [[nodiscard]] bool has_room(const std::string& address, cluster::channel channel,
-                              std::size_t frame_bytes) const override;
   void connect(const std::string& address, cluster::channel channel) override;
   void disconnect(const std::string& address) override;
   void expect(const std::string& address, std::string_view name) override;

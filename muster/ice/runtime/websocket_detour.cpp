@@ -39,9 +39,6 @@ class websocket_detour final : public cluster::transport {
     return transport_for(to).enqueue(to, kind, frame);
   }
   void flush(const std::string& to, channel kind) override { transport_for(to).flush(to, kind); }
-  bool has_room(const std::string& to, channel kind, std::size_t frame_bytes) const override {
-    return transport_for(to).has_room(to, kind, frame_bytes);
-  }
   std::size_t in_flight_bytes(const std::string& to, channel kind) const override {
     return transport_for(to).in_flight_bytes(to, kind);
   }
