@@ -51,7 +51,7 @@ replica_process::replica_process(const surroundings& around, const std::string& 
   registry::replica_report report;
   report.published = {.client = address, .internal = address};
   report.host = machine_names.at(around_.machine);
-  report.condition.version = "0.7.0";
+  report.condition.version = "0.9.0";
   service_ = registry::service::make({.instance_name = settings_.instance_name,
                                       .own_report = report,
                                       .replication = std::move(replication),

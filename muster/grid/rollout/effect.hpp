@@ -21,7 +21,7 @@ enum class action : std::uint8_t {
   check_target,     ///< fails if the node can tell that the server would not start with the target descriptor
   check_previous,   ///< fails if the node can tell that the server would not start with the previous descriptor
   withdraw,         ///< takes the servers out of load balancing, and waits for `time`
-  reinstate,        ///< puts withdrawn servers back into load balancing, even before `time` has passed
+  reinstate,        ///< puts withdrawn servers back into load balancing, even before their delay has passed
   restart,
   await_ready,  ///< starts the server if necessary, and puts it back into load balancing once it is healthy
   observe,      ///< fails unless the server stays healthy for `time`

@@ -328,8 +328,7 @@ void machine::advance() {
   }
   const auto due_test = find_due_test();
   if (!withdrawn_.empty() && (lost || due_test || !goes_forward || find_next_obstacle())) {
-    return request(phase::between_steps,
-                   {.what = action::reinstate, .subjects = std::exchange(withdrawn_, {}), .time = record_.delay});
+    return request(phase::between_steps, {.what = action::reinstate, .subjects = std::exchange(withdrawn_, {})});
   }
   if (lost) return resume();
   if (due_test) {

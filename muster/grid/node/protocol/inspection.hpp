@@ -40,8 +40,7 @@ struct facet_reply {
 enum class file_kind : std::uint8_t { standard_output, standard_error, log };
 
 /// Two built-in logs that a server has besides those in its descriptor. `journal_log` is the `output_journal` of a
-/// non-Ice program. `last_lines_log` returns the last lines of the server's last process in one read. A node before
-/// 0.5.0 rejects both as unknown.
+/// non-Ice program. `last_lines_log` returns the last lines of the server's last process in one read.
 inline constexpr std::string_view journal_log = "output";
 inline constexpr std::string_view last_lines_log = "last-lines";
 

@@ -113,7 +113,7 @@ void administration::take_restart_steps(const requester& caller, const std::stri
     // Check again for an outage, because the service's other instances may have failed during the rolling delay.
     const auto found = self->rollouts_->disruptions().outages({rollout::disruption::kind::restart, {id}});
     if (found.empty() || policy.allows_down_nodes) return self->stop_server(caller, id, accepting_conflict(start));
-    reinstate(self->ports_.service, id, policy.rolling_delay.value(),
+    reinstate(self->ports_.service, id,
               [=] { answer(refuse({errc::conflict, to_string(rollout::obstacle{found.front()})})); });
   };
   const auto* deployed = state->view.state.find_server(id);

@@ -70,7 +70,7 @@ void rollout_driver::perform(const rollout::effect& wanted, const done& then) {
       case action::check_target: return check(rollout::direction::forward);
       case action::check_previous: return check(rollout::direction::back);
       case action::withdraw: return withdraw(replica_, name, wanted.time, succeed);
-      case action::reinstate: return reinstate(replica_, name, wanted.time, succeed);
+      case action::reinstate: return reinstate(replica_, name, succeed);
       case action::restart: return stop_server(replica_, caller_, name, accepting_conflict(start));
       case action::await_ready: return await_ready(replica_, name, /*stable_time=*/{}, next);
       case action::observe: return observe(replica_, name, wanted.time, next);

@@ -166,26 +166,19 @@ void withdraw(service& replica, const std::string& server, duration delay, const
                        [&strand, then](const deployment::request_outcome&) { strand.post(then); });
 }
 
-void reinstate(service& replica, const std::string& server, duration delay, const std::function<void()>& then) {
+void reinstate(service& replica, const std::string& server, const std::function<void()>& then) {
   if (!serves(*replica.current(), server)) {
     replica.strand().post(then);
     return;
   }
-  const auto await_ready_or = [=, &replica](const std::function<void()>& if_still_withdrawn) {
-    await_ready(replica, server, /*stable_time=*/{}, [=, &replica](const auto&) {
-      const auto state = replica.current();
-      const bool is_withdrawn =
-          serves(*state, server) && state->nodes.servers.find(server)->status.condition.is_withdrawn;
-      is_withdrawn&& delay > duration{} ? if_still_withdrawn() : then();
-    });
-  };
-  // `await_ready` ends a withdrawal only after its delay, so retry every second while the server is still withdrawn. A
-  // node before 0.7.0 cannot end a withdrawal early, so there the server returns only after the original delay.
-  const auto retry_later = [=, &replica] {
-    constexpr duration pause = std::chrono::seconds{1};
-    withdraw(replica, server, pause, [=, &replica] { reinstate(replica, server, delay - pause, then); });
-  };
-  await_ready_or([=, &replica] { withdraw(replica, server, /*delay=*/{}, [=] { await_ready_or(retry_later); }); });
+  const auto finish = [then](const auto&) { then(); };
+  await_ready(replica, server, /*stable_time=*/{}, [=, &replica](const auto&) {
+    const auto state = replica.current();
+    if (!serves(*state, server) || !state->nodes.servers.find(server)->status.condition.is_withdrawn) return then();
+    // `await_ready` ends a withdrawal only after its delay. A withdrawal without a delay cancels what is left of that.
+    withdraw(replica, server, /*delay=*/{},
+             [=, &replica] { await_ready(replica, server, /*stable_time=*/{}, finish); });
+  });
 }
 
 void await_ready(service& replica, const std::string& server, duration stable_time, const admin_answer<void>& answer) {

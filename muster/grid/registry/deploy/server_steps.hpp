@@ -36,9 +36,8 @@ void check_next_start(service& replica, const descriptor::server_entry& next, co
 /// Asks the server's node to take it out of service discovery. Does nothing if the server belongs to no service or
 /// replica group, or if the node is down.
 void withdraw(service& replica, const std::string& server, duration delay, const std::function<void()>& then);
-/// Returns a withdrawn server to service discovery, if it is still healthy. `delay` is the value that was passed to
-/// `withdraw`.
-void reinstate(service& replica, const std::string& server, duration delay, const std::function<void()>& then);
+/// Returns a withdrawn server to service discovery, if it is still healthy.
+void reinstate(service& replica, const std::string& server, const std::function<void()>& then);
 /// Starts the server and waits until it is healthy; see `node_protocol::await_server_ready`. The server must then stay
 /// healthy for `stable_time`. An error names the server, and includes the last lines of its output.
 void await_ready(service& replica, const std::string& server, duration stable_time, const admin_answer<void>& answer);
