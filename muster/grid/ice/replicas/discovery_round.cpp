@@ -386,8 +386,9 @@ std::shared_ptr<Ice::ObjectPrx> replica_transport::discovery_round::apply_tls_re
 void replica_transport::discovery_round::forget_strangers() {
   for (const auto& [key, database] : ledger_.strangers()) {
     const trail& way = ledger_.trail_of(key);
+    const bool is_kept = way.is_configured || way.is_listed;
+    if (!is_kept && ledger_.may_be_listed(key)) continue;  // a later search decides
     for (const auto& replica : way.recorded) {
-      const bool is_kept = way.is_configured || way.is_listed;
       if (!is_kept) transport_->service().inbox().forget_replica(replica);
       log_once(
           passed_over(), fmt::format("replica '{}'", replica.name),

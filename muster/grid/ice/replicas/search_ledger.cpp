@@ -161,6 +161,15 @@ std::vector<replication::contact> search_ledger::contacts() const {
   return out;
 }
 
+bool search_ledger::may_be_listed(const std::string& key) const {
+  const auto& advertised = replicas_.at(key).claims.advertised;
+  return std::ranges::any_of(locators_, [&](const locator_entry& locator) {
+    const auto& address = locator.address;
+    return locator.way.is_listed && !locator.replica &&
+           (advertised.contains({address.host, address.port}) || advertised.contains({address.host, 0}));
+  });
+}
+
 std::vector<search_ledger::failure> search_ledger::failures() const {
   std::vector<failure> out;
   for (const auto servers = survey(); const auto& locator : locators_) {

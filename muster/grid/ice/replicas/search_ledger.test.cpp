@@ -120,5 +120,20 @@ TEST(a_search_ledger, counts_a_rejection_by_a_known_replica_unless_it_answers_at
   EXPECT_TRUE(search.failures().empty());
 }
 
+TEST(a_starting_replica, is_not_taken_for_unlisted_while_its_client_port_is_still_closed) {
+  test_search search;
+  search.handle_locator_failure(search.list("10.0.0.1"), {"10.0.0.1:4061", "connection refused"});
+  search.answer(search.list("10.0.0.2"), "b", {"10.0.0.2"});
+  const auto may_be_listed = [&](const std::string& key, const std::string& host, int port) {
+    (void)search.add_replica(key, {});
+    search.handle_advertised(key, host, port);
+    return search.may_be_listed(key);
+  };
+  EXPECT_TRUE(may_be_listed("before it has a port", "10.0.0.1", 0));
+  EXPECT_TRUE(may_be_listed("just after it has opened the port", "10.0.0.1", 4061));
+  EXPECT_FALSE(may_be_listed("at another port", "10.0.0.1", 5061));
+  EXPECT_FALSE(may_be_listed("beside one that has answered", "10.0.0.2", 0));
+}
+
 }  // namespace
 }  // namespace muster::ice
