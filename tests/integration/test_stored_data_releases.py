@@ -236,10 +236,11 @@ class Release030Test(EachRelease, OperatorTest):
         [entry] = agent.get("health/service/site?tag=blue")
         copy = ask(port := entry["Service"]["Port"])
         self.assertEqual((copy["arguments"], copy["environment"]["COLOUR"]), ([f"port={port}"], "red"))
-        self.assertIn("Nothing has changed",
-                      muster("run", "site", "--locator", self.grid.locator, "--dir", "/", "--check", "/health",
-                             "--tag", "blue", "--env", "COLOUR=red", *self.further_run_options,
-                             "--", "web", "port={port}"))
+        command = ("run", "site", "--locator", self.grid.locator, "--dir", "/", "--check", "/health", "--tag", "blue",
+                   "--env", "COLOUR=red", *self.further_run_options, "--", "web", "port={port}")
+        if "--start-first" in command:  # These releases have not stored the update strategy.
+            self.assertIn("site changes:\n  ~ update order: stop-first -> start-first\nsite: 1 of 1", muster(*command))
+        self.assertIn("Nothing has changed", muster(*command))
         self.assertEqual(ask(port)["pid"], copy["pid"])
 
 

@@ -47,7 +47,7 @@ class Caller:
 
     def greet_as_node(self, name: str) -> bytes:
         """Sends a node's first message. Returns the answer, which is empty if the replica just closes."""
-        hello = b"\0\1\1" + bytes(range(16)) + counted(name) + bytes(6) + b"\1\1" + bytes(3)
+        hello = b"\0\x09\x09" + bytes(range(16)) + counted(name) + bytes(6) + b"\1\1" + bytes(3)
         link = self.proxy(Muster.NodeLinkPrx, "MusterNodeLink", self.replica.internal_port)
         return self._answer_to(link, hello, True)
 
