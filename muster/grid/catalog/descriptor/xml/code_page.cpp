@@ -34,7 +34,9 @@ int describe_code_page(void* /*unused*/, const char* name, XML_Encoding* descrip
   if (reinterpret_cast<std::intptr_t>(converter) == -1) return XML_STATUS_ERROR;
   for (int value = 0; value < 256; ++value) {
     const auto byte = static_cast<char>(value);
-    description->map[value] = code_point_of(converter, &byte, 1);
+    const int code_point = code_point_of(converter, &byte, 1);
+    // Shift_JIS has a yen sign in place of the backslash, but most files that declare it mean a backslash.
+    description->map[value] = value < 0x80 && code_point != value ? invalid_byte : code_point;
   }
   description->data = converter;
   description->convert = [](void* data, const char* bytes) {

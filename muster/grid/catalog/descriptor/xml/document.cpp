@@ -229,7 +229,8 @@ class tree_builder {
     // The hints below would misread the bytes of UTF-16.
     if (before.contains('\0') || has_utf16_mark()) return "this is not well-formed XML: unexpected character";
     const auto byte = static_cast<unsigned char>(rest.empty() ? ' ' : rest.front());
-    if (byte >= 0x80 && in_lower_case(encoding_) != "utf-8") {
+    const bool depends_on_encoding = byte >= 0x80 || byte == '\\' || byte == '~' || byte == '\x1B';
+    if (depends_on_encoding && in_lower_case(encoding_) != "utf-8") {
       return fmt::format("the byte 0x{:02X} is not allowed here, or cannot be read as {}; {}", byte, encoding_,
                          encoding_advice);
     }

@@ -60,6 +60,8 @@ TEST(xml_encoding, may_be_a_code_page_of_one_or_two_bytes) {
   EXPECT_EQ(name_in("windows-1255", "\xE0\xE1"), "\u05D0\u05D1");
   EXPECT_EQ(name_in("Shift_JIS", "\x93\xFA\x96\x7B"), "日本");
   EXPECT_THAT(name_in("windows-1252", "\x81"), StartsWith("a.xml:2:29: the byte 0x81 is not allowed here, or cannot"));
+  EXPECT_THAT(name_in("Shift_JIS", "\\"), StartsWith("a.xml:2:29: the byte 0x5C")) << "it must not become a yen sign";
+  EXPECT_EQ(name_in("cp932", "a~b"), "a~b");
   EXPECT_THAT(name_in("EUC-JP", "\x8F\xB0\xA1"), StartsWith("a.xml:2:29: the byte 0x8F"));
 }
 
