@@ -37,7 +37,11 @@ result<void> examine_successor(const daemon_description& description, const os::
   if (!version) return fail(version.error());
   constexpr std::string_view name = "muster ";
   if (!version->starts_with(name)) return fail(errc::unavailable, "the installed program does not run: {}", *version);
-  if (auto recent = check_peer_release(program.path().string(), version->substr(name.size())); !recent) return recent;
+  if (parse_release(version->substr(name.size())) < oldest_peer) {
+    return fail(errc::incompatible,
+                "the installed program is {}, but this release can be reloaded only into {}.{}.0 or later", *version,
+                oldest_peer.major, oldest_peer.minor);
+  }
   auto verdict = program.ask(question::configuration, running.certificate());
   if (!verdict) return fail(verdict.error());
   if (verdict->starts_with(trial_passed)) {

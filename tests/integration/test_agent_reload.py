@@ -178,7 +178,7 @@ class RefusalTest(test_agent.AgentTest):
         program.unlink()
         program.write_text("#!/bin/sh\necho muster 0.8.0\n")
         program.chmod(0o755)
-        self.assert_refused_reload(agent, "runs Muster 0.8.0; this release needs 0.9.0 or later")
+        self.assert_refused_reload(agent, "muster 0.8.0, but this release can be reloaded only into 0.9.0 or later")
 
     def test_a_program_that_cannot_read_the_database_does_not_replace_the_running_one(self):
         agent = self.grid.add_server("a").start()

@@ -22,7 +22,6 @@ class own_program {
 
   /// Whether this program was started by a reload (`replace`).
   [[nodiscard]] bool is_successor() const noexcept { return is_successor_; }
-  [[nodiscard]] const std::filesystem::path& path() const noexcept { return path_; }
   /// Whether this is a *trial run*, which `ask` starts to check the configuration before a reload. Call it before the
   /// constructor.
   [[nodiscard]] static bool is_on_trial();

@@ -69,12 +69,12 @@ void follower::finish_search(instant now) {
   discovery_.cancel();
   search_end_ = now;
   replicas_without_master_.reset();
-  if (auto found = choose_master(now)) {
-    open_session(*found, now);
-  } else {
-    startup_deadline_ = instant_never;
-    back_off(now);
-  }
+  const auto found = choose_master(now);
+  // A master that is too old learns the refusal from one session. Further sessions would only fill its log.
+  const auto recent = found ? shared_.check_release(found->replica.name, found->replica.endpoints) : result<void>{};
+  if (found && (recent || recent.error().message != last_failure_)) return open_session(*found, now);
+  startup_deadline_ = instant_never;
+  back_off(now);
 }
 
 follow_verdict follower::check_against_loss(const self_description& master) const {

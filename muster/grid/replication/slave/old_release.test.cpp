@@ -45,9 +45,13 @@ TEST_F(a_replica_of_an_old_release, is_refused_as_a_slave_until_it_is_upgraded) 
   EXPECT_TRUE(grid.run_until([&] { return grid.is("A", phase::active); }, 30s));
 }
 
-TEST_F(a_replica_of_an_old_release, is_refused_as_a_master) {
+TEST_F(a_replica_of_an_old_release, is_refused_as_a_master_without_filling_its_log) {
   start("0.8.0", "0.10.0");
   expect_one_refusal("A", event_kind::refused_master, "M");
+  expect_one_refusal("M", event_kind::slave_dropped, "M");
+  EXPECT_TRUE(grid.is("A", phase::refused));
+  announce("M", "0.9.0");
+  EXPECT_TRUE(grid.is("A", phase::active));
 }
 
 TEST_F(a_replica_of_an_old_release, is_refused_as_a_slave_once_it_announces_its_version) {
