@@ -23,9 +23,9 @@ TEST(a_release, that_is_malformed_is_refused) {
 }
 
 TEST(a_release, before_the_oldest_peer_is_refused_with_both_versions_and_the_upgrade_step) {
-  EXPECT_EQ(check_peer_release("b", "0.8.0"),
-            fail(errc::incompatible,
-                 "'b' runs Muster 0.8.0; this release needs 0.9.0 or later. Upgrade it to 0.9.0 first."));
+  EXPECT_EQ(
+      check_peer_release("b", "0.8.0"),
+      fail(errc::incompatible, "'b' runs Muster 0.8.0; this release needs 0.9.0 or later. Upgrade it to 0.9.0 first."));
 }
 
 TEST(a_release, from_the_oldest_peer_on_is_accepted) {
