@@ -12,7 +12,7 @@ enum class old_release : std::uint8_t { without_links, without_greeting, without
 
 /// A runs this release. B imitates an old one: its actor frames are replaced by that release's answer to an offer.
 class an_old_member : public ::testing::TestWithParam<old_release> {
- protected:
+ public:
   an_old_member() {
     cluster_.settings.rejoin = true;
     cluster_.network.drops = [this](channel, const bytes& frame) {
