@@ -27,6 +27,7 @@ class an_old_member : public ::testing::TestWithParam<old_release> {
   }
   ~an_old_member() override { cluster_.network.drops = nullptr; }
 
+ protected:
   static actor_message old_answer() {
     const actor_key path{std::string{link_notice::offer_path}, 1};
     if (GetParam() == old_release::without_links) {
