@@ -125,6 +125,7 @@ struct process_run {
   /// When the node's child should long have been reported as started, or a killed process as ended.
   instant stuck_at{instant_never};
   bool has_daemonised{false};
+  bool has_only_leftovers{false};  ///< the program has exited by itself, too late to count as daemonising
   registrations registered;
   property_delivery delivery;
   check_results checks;

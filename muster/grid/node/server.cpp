@@ -294,7 +294,7 @@ void server::forget_failures() {
   disabled_until_.reset();
   restart_at_.reset();
   restart_backoff_.reset();
-  health_.reset_failure_count();
+  health_.forget_failures();
 }
 
 void server::disable_after_failure() {
@@ -363,7 +363,7 @@ void server::handle(const process_replaced& replaced) {
   effects_.log(severity::warning, "server_left_over")
       .with("pid", run_->pid)
       .with("message", "the program has exited, so the node stops the processes that it left behind");
-  run_->needs_restart = true;
+  run_->needs_restart = run_->has_only_leftovers = true;
 }
 
 void server::handle(const process_ended& ended) {
@@ -388,12 +388,21 @@ void server::handle(const process_ended& ended) {
   history_.late_registrations_until =
       shared_.now + (is_expected || ended.has_failed ? registration_delay_max : duration{});
   if (ended.has_failed) disable_after_failure();
-  const bool is_failure = run_->running_plan && health_.judge_end(*run_, ended, must_stop());
-  if (is_failure) record_failure("the process terminated with " + ended.cause);
-  const bool should_have_stayed = run_->running_plan && !must_stop() && has_mode(activation_mode::always);
-  if (is_failure || should_have_stayed) history_.ends.add(shared_.wall_clock_ms(), ended.cause);
+  if (run_->running_plan) judge_end(ended);
   if (run_->uptime() >= (ended.has_exited_with_0 ? successful_uptime : stable_uptime)) restart_backoff_.reset();
   become_inactive();
+}
+
+void server::judge_end(const process_ended& ended) {
+  const bool is_failure = health_.judge_end(*run_, ended, must_stop());
+  const bool should_have_stayed = has_mode(activation_mode::always) && (!must_stop() || run_->has_only_leftovers);
+  if (!is_failure && !should_have_stayed) return;
+  // Another process takes the main process's place only after an exit with 0, and `ended` describes that other process.
+  const std::string cause = run_->has_only_leftovers && !is_failure ? "exit code 0" : ended.cause;
+  history_.ends.add(shared_.wall_clock_ms(), cause);
+  health_.note_unwanted_exit();
+  if (is_failure) return record_failure("the process terminated with " + cause);
+  if (health_.exits_too_often()) record_failure("the process exits many times a minute, most recently with " + cause);
 }
 
 void server::become_inactive() {

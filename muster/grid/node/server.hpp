@@ -149,6 +149,7 @@ class server {
   void finish_spawn(const action_done& done);
   void check_activation();
   void configure_check();
+  void judge_end(const process_ended& ended);
   void become_inactive();
   void fail_start(const error& cause);
   void record_failure(std::string cause);

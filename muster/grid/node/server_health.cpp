@@ -9,6 +9,9 @@ namespace {
 using node_protocol::server_fault;
 
 constexpr std::uint32_t crashes_in_a_row = 3;
+/// A server with this many unwanted exits within `exit_window` keeps crashing, even if some or all of them were clean.
+constexpr std::size_t exits_per_window = 5;
+constexpr duration exit_window = std::chrono::minutes{1};
 /// Bounds for how long a process must stay active before the failure count is reset. Within them, that time is twice
 /// the uptime of the last failed process.
 constexpr duration probation_min = std::chrono::seconds{10};
@@ -60,13 +63,22 @@ bool server_health::judge_end(const process_run& run, const process_ended& ended
   return false;
 }
 
+void server_health::note_unwanted_exit() {
+  if (recent_exits_.size() == exits_per_window) recent_exits_.erase(recent_exits_.begin());
+  recent_exits_.push_back(effects_.now());
+}
+
+bool server_health::exits_too_often() const noexcept {
+  return recent_exits_.size() == exits_per_window && effects_.now() - recent_exits_.front() <= exit_window;
+}
+
 void server_health::record_failure(const process_run& run, std::string cause, std::uint64_t output_ticket,
                                    bool is_disabled) {
   probation_ = run.activation_time ? std::clamp(2 * run.uptime(), probation_min, probation_max) : duration{};
   ++failure_count_;
   if (!run.activation_time || run.uptime() < server_start_period || (run.end && is_unready_on_demand(run))) {
     fault_ = server_fault::fails_to_start;
-  } else if (failure_count_ >= crashes_in_a_row || is_disabled) {
+  } else if (failure_count_ >= crashes_in_a_row || is_disabled || exits_too_often()) {
     fault_ = server_fault::keeps_crashing;
   }
   // If the cause is unchanged, keep the old output until the new output is read, so that the problem does not flicker.
@@ -81,6 +93,11 @@ void server_health::take_error_output(const call_done& done) {
   if (done.ticket != output_ticket_) return;
   last_failure_.output = done.text;
   output_ticket_ = 0;
+}
+
+void server_health::forget_failures() noexcept {
+  recent_exits_.clear();
+  reset_failure_count();
 }
 
 void server_health::reset_failure_count() noexcept {

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <vector>
+
 #include "muster/grid/catalog/descriptor/program_traits.hpp"
 #include "muster/grid/node/process_run.hpp"
 
@@ -26,11 +28,16 @@ class server_health {
   /// Returns true if the process's exit counts as a failure: it crashed, or it exited unexpectedly, either too early or
   /// without status 0. An exit with `must_stop` never counts. A clean exit may reset the failure count.
   [[nodiscard]] bool judge_end(const process_run& run, const process_ended& ended, bool must_stop);
+  /// Records an exit that no command or plan has requested, whatever its status. Call it before `record_failure`.
+  void note_unwanted_exit();
+  /// Whether the server has had so many unwanted exits in the last minute that even a clean one counts as a failure.
+  [[nodiscard]] bool exits_too_often() const noexcept;
   /// Records a failure of the process. `output_ticket` identifies the pending `read_error_output` call, or is 0.
   /// `is_disabled` says whether a failure has disabled the server.
   void record_failure(const process_run& run, std::string cause, std::uint64_t output_ticket, bool is_disabled);
   void take_error_output(const call_done& done);
-  void reset_failure_count() noexcept;
+  /// Forgets the failures and the unwanted exits, because their cause may have been fixed.
+  void forget_failures() noexcept;
 
   /// The last failure, as the answer to `await_server_ready`. Nullopt while the server's error output is being read, so
   /// that the replica gets the output before the answer, but only until `output_deadline`.
@@ -65,6 +72,7 @@ class server_health {
   [[nodiscard]] std::optional<duration> warm_up_pause(const process_run& run) const noexcept;
   /// Whether the check calls one of the ports that service discovery lists.
   [[nodiscard]] bool checks_listed_port() const;
+  void reset_failure_count() noexcept;
   void set_service(std::string name);
   void begin_check(process_run& run);
   void note_passed_check(process_run::check_results& checks, const std::string& warning);
@@ -82,7 +90,8 @@ class server_health {
   node_protocol::server_fault fault_{node_protocol::server_fault::none};
   node_protocol::server_failure last_failure_;
   std::uint32_t failure_count_{0};
-  duration probation_{};  ///< how long the next process must be active before the failure count is reset
+  duration probation_{};               ///< how long the next process must be active before the failure count is reset
+  std::vector<instant> recent_exits_;  ///< the times of the last few unwanted exits, oldest first
   std::uint64_t output_ticket_{0};
   instant output_due_at_{};
 };
