@@ -150,6 +150,19 @@ class LostTokenTest(unittest.TestCase):
         self.assertIn("even if you have removed them since the export: admin\n",
                       master.muster("db", "import", self.folder / "grid.json", self.folder / "imported"))
 
+    def test_an_import_over_a_database_revives_no_removed_token_and_drops_no_newer_one(self) -> None:
+        master = self.add("a", "--server").start()
+        leaked = master.muster("token", "create", "leaked", "--right", "admin").strip()
+        muster("db", "export", master.data / "registry", self.folder / "grid.json")
+        master.muster("token", "remove", "leaked")
+        newer = master.muster("token", "create", "newer", "--right", "admin").strip()
+        master.muster("run", "trial", "--on-demand", "--dir", "/", "--", "/bin/true")
+        master.kill()
+        muster("db", "import", "--replace", self.folder / "grid.json", master.data / "registry")
+        master.start()
+        self.assertEqual(master.api(newer).get("/applications"), [])
+        master.api(leaked).get("/tokens", status=401)
+
     def test_an_agent_with_a_configuration_file_takes_the_rescue_token_in_a_reload(self) -> None:
         master, slave = self.bootstrap_grid()
         self.lose(master)

@@ -144,9 +144,20 @@ result<transfer::registry_data> read_source(const config::import_database& comma
   return data;
 }
 
-/// Returns true after writing the import, and false if the database already has the same data.
+void warn_of_imported_tokens(const catalog::state& state) {
+  std::vector<std::string> names;
+  for (const auto& token : catalog::list_of(state.tokens())) names.push_back(token.name);
+  if (names.empty()) return;
+  print_warning(
+      import_program,
+      printable(fmt::format("these imported tokens are valid, even if you have removed them since the export: {}",
+                            fmt::join(names, ", "))));
+}
+
+/// Returns true after writing the import, and false if the database already has the same data. A database that is not
+/// empty keeps its tokens, and `imported` then has those.
 result<bool> store_import(const config::import_database& command, const os::data_directory& directory,
-                          const transfer::validated_data& imported, const Ice::CommunicatorPtr& communicator) {
+                          transfer::validated_data& imported, const Ice::CommunicatorPtr& communicator) {
   os::lmdb_store::options options;
   if (!std::filesystem::exists(directory.database_file())) options.instance_name = config::default_instance_name;
   const auto store = os::lmdb_store::open(directory, std::move(options));
@@ -166,7 +177,9 @@ result<bool> store_import(const config::import_database& command, const os::data
   }
   const auto existing = stored.take_state();
   if (!existing) return fail(existing.error());
-  if (*existing != catalog::state{}) {
+  const bool is_empty = *existing == catalog::state{};
+  if (!is_empty) {
+    if (auto kept = transfer::keep_tokens(*existing, imported); !kept) return fail(kept.error());
     if (exported_text(communicator, *existing) == exported_text(communicator, imported.state)) return false;
     if (!command.replaces) {
       return fail(errc::already_exists, "'{}' already has different data ({}); use --replace to overwrite it",
@@ -177,17 +190,8 @@ result<bool> store_import(const config::import_database& command, const os::data
   if (auto committed = (*store)->commit(registry::import_commit(stored.decoded_meta(), imported, random)); !committed) {
     return fail(committed.error());
   }
+  if (is_empty) warn_of_imported_tokens(imported.state);
   return true;
-}
-
-void warn_of_imported_tokens(const catalog::state& state) {
-  std::vector<std::string> names;
-  for (const auto& token : catalog::list_of(state.tokens())) names.push_back(token.name);
-  if (names.empty()) return;
-  print_warning(
-      import_program,
-      printable(fmt::format("these imported tokens are valid, even if you have removed them since the export: {}",
-                            fmt::join(names, ", "))));
 }
 
 result<void> import_data(const config::import_database& command) {
@@ -196,7 +200,7 @@ result<void> import_data(const config::import_database& command) {
   std::optional<move_survey> survey;
   auto data = read_source(command, holder->communicator(), survey);
   if (!data) return fail(data.error());
-  const auto imported = transfer::validate(*std::move(data), ice::make_proxy_text_codec(holder->communicator()));
+  auto imported = transfer::validate(*std::move(data), ice::make_proxy_text_codec(holder->communicator()));
   if (!imported) return fail(imported.error());
   if (!imported->skipped.empty() && !command.skips_invalid) {
     for (const auto& message : imported->skipped) print_error(import_program, error{errc::invalid_argument, message});
@@ -226,7 +230,6 @@ result<void> import_data(const config::import_database& command) {
   for (const auto& application : imported->state.applications()) {
     for (const auto& warning : application.owned->warnings) print_warning(import_program, warning);
   }
-  if (has_changed) warn_of_imported_tokens(imported->state);
   auto text = fmt::format("{} {} ({})\n", has_changed ? "imported into" : "the same data is already in",
                           command.database, state_counts_text(imported->state));
   for (const auto& message : imported->skipped) text += fmt::format("left out: {}\n", message);

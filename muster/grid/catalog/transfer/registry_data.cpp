@@ -156,4 +156,14 @@ result<validated_data> validate(registry_data data, const proxy_text_codec& code
   return out;
 }
 
+result<void> keep_tokens(const catalog::state& existing, validated_data& imported) {
+  for (const auto& token : catalog::list_of(imported.state.tokens())) {
+    if (auto removed = add_entry(catalog::remove_token{token.name}, imported); !removed) return removed;
+  }
+  for (const auto& token : catalog::list_of(existing.tokens())) {
+    if (auto added = add_entry(catalog::put_token{token}, imported); !added) return added;
+  }
+  return {};
+}
+
 }  // namespace muster::transfer

@@ -60,4 +60,8 @@ struct validated_data {
 /// later application defines. An object or adapter that conflicts with an application is skipped.
 [[nodiscard]] result<validated_data> validate(registry_data data, const proxy_text_codec& codec);
 
+/// Replaces the tokens of `imported` with those of the database that it will overwrite. An export may be older than the
+/// removal or the creation of a token, and an import must undo neither.
+[[nodiscard]] result<void> keep_tokens(const catalog::state& existing, validated_data& imported);
+
 }  // namespace muster::transfer
