@@ -26,6 +26,7 @@ namespace muster::apps {
 [[nodiscard]] int run(const config::make_token& command);
 [[nodiscard]] int run(const config::make_authority& command);
 [[nodiscard]] int run(const config::make_certificate& command);
+[[nodiscard]] int run(const config::renew_certificate& command);
 [[nodiscard]] int run(const config::backup_database& command);
 [[nodiscard]] int run(const config::restore_database& command);
 [[nodiscard]] int run(const config::export_database& command);

@@ -55,7 +55,7 @@ struct run_receptionist {
 using command = std::variant<show_text, show_version, run_registry, run_node, run_agent, run_app, run_events,
                              run_receptionist, backup_database, restore_database, export_database, import_database,
                              show_database, check_database, show_diverged_tail, ping_replica, run_operate, make_token,
-                             make_authority, make_certificate, deploy_program, complete_word>;
+                             make_authority, make_certificate, renew_certificate, deploy_program, complete_word>;
 
 /// Parses all arguments after the program's name. If there are no arguments, or if they ask for help, the result is
 /// `show_text`. The `run_*` commands have their own parsers, so they get their arguments unchanged, even --help.

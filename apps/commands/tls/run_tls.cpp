@@ -3,10 +3,37 @@
 
 #include "apps/common/print_result.hpp"
 #include "apps/subcommands.hpp"
+#include "muster/base/control_characters.hpp"
 #include "muster/grid/daemon/certificates.hpp"
 #include "muster/grid/front_end/api/json_text.hpp"
 
 namespace muster::apps {
+namespace {
+
+/// Prints the certificate that was written to `folder`, or the error. Returns the exit status.
+int report_issue(std::string_view program, const result<os::issued_certificate>& issued, const std::string& folder,
+                 bool writes_json) {
+  if (!issued) {
+    print_error(program, issued.error());
+    return 1;
+  }
+  const auto& identity = issued->identity;
+  const auto text =
+      fmt::format("Created the certificate directory '{}' for the {} '{}', valid until {} for {}.{}", folder,
+                  to_string(identity.role), identity.name, issued->last_day, fmt::join(issued->hosts, ", "),
+                  identity.may_run_programs ? "" : " An agent with this certificate runs no programs.");
+  print_result(writes_json,
+               {{"folder", api::to_json_text(folder)},
+                {"name", api::to_json_text(identity.name)},
+                {"role", to_string(identity.role)},
+                {"may_run_programs", identity.may_run_programs},
+                {"valid_until", issued->last_day},
+                {"hosts", boost::json::value_from(issued->hosts)}},
+               printable(text) + '\n');
+  return 0;
+}
+
+}  // namespace
 
 int run(const config::make_authority& command) {
   const std::filesystem::path folder = command.folder;
@@ -30,24 +57,18 @@ int run(const config::make_certificate& command) {
       .authority_folder = command.authority_folder,
       .folder = command.folder.empty() ? command.name : command.folder,
       .lifetime = std::chrono::days{command.days}};
-  const auto issued = os::issue_certificate(order);
-  if (!issued) {
-    print_error("muster tls certificate", issued.error());
-    return 1;
-  }
-  const auto text = fmt::format("Created the certificate directory '{}' for the {} '{}', valid until {} for {}.{}\n",
-                                order.folder.string(), to_string(order.identity.role), command.name, issued->last_day,
-                                fmt::join(issued->hosts, ", "),
-                                command.forbids_programs ? " An agent with this certificate runs no programs." : "");
-  print_result(command.writes_json,
-               {{"folder", api::to_json_text(order.folder.string())},
-                {"name", api::to_json_text(command.name)},
-                {"role", to_string(order.identity.role)},
-                {"may_run_programs", order.identity.may_run_programs},
-                {"valid_until", issued->last_day},
-                {"hosts", boost::json::value_from(issued->hosts)}},
-               text);
-  return 0;
+  return report_issue("muster tls certificate", os::issue_certificate(order), order.folder.string(),
+                      command.writes_json);
+}
+
+int run(const config::renew_certificate& command) {
+  const os::renewal_order order{
+      .certificate = command.certificate,
+      .signer_folder = command.old_authority_folder.empty() ? command.authority_folder : command.old_authority_folder,
+      .authority_folder = command.authority_folder,
+      .folder = command.folder,
+      .lifetime = std::chrono::days{command.days}};
+  return report_issue("muster tls renew", os::renew_certificate(order), command.folder, command.writes_json);
 }
 
 }  // namespace muster::apps

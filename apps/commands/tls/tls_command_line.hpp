@@ -29,7 +29,16 @@ struct make_certificate {
   bool writes_json{};
 };
 
-using tls_command = std::variant<show_text, make_authority, make_certificate>;
+struct renew_certificate {
+  std::string certificate;  ///< the existing certificate's file or directory
+  std::string authority_folder;
+  std::string old_authority_folder;  ///< defaults to `authority_folder`
+  std::string folder;
+  int days{0};  ///< 0 for the lifetime of the existing certificate
+  bool writes_json{};
+};
+
+using tls_command = std::variant<show_text, make_authority, make_certificate, renew_certificate>;
 
 /// Parses the arguments after `tls`. Wrong usage fails with `invalid_argument` and a one-sentence message.
 [[nodiscard]] result<tls_command> parse_tls(std::span<const std::string> arguments);

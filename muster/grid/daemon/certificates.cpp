@@ -1,10 +1,13 @@
 #include "muster/grid/daemon/certificates.hpp"
 
+#include <arpa/inet.h>
+
 #include <algorithm>
 #include <array>
 #include <ctime>
 #include <initializer_list>
 #include <memory>
+#include <ranges>
 #include <utility>
 
 #include <fmt/chrono.h>
@@ -48,6 +51,7 @@ struct certificate_content {
   std::vector<std::pair<int, std::string>> subject;
   std::vector<std::pair<int, std::string>> extensions;  ///< in the syntax of x509v3_config(5)
   std::chrono::days lifetime;
+  const X509* predecessor{};  ///< if set, it provides the subject, and all extensions of other kinds than `extensions`
 };
 
 /// Reads a key or a certificate from a PEM file. `no_password` keeps OpenSSL from prompting on the terminal.
@@ -82,12 +86,16 @@ std::vector<std::string> subject_values(const X509& certificate, int attribute) 
   return values;
 }
 
+std::int64_t to_time_ms(const ASN1_TIME* time) {
+  std::tm parts{};
+  ASN1_TIME_to_tm(time, &parts);
+  return std::int64_t{::timegm(&parts)} * 1000;
+}
+
 /// Returns when the certificate was issued, as stated in its comment extension. Without that extension, returns the
 /// earlier time `notBefore`, so that in case of doubt the certificate counts as issued before a revocation.
 std::int64_t time_made_ms(const X509& certificate) {
-  std::tm begin{};
-  ASN1_TIME_to_tm(X509_get0_notBefore(&certificate), &begin);
-  const std::int64_t begin_ms = std::int64_t{::timegm(&begin)} * 1000;
+  const std::int64_t begin_ms = to_time_ms(X509_get0_notBefore(&certificate));
   const std::unique_ptr<ASN1_IA5STRING, openssl_deleter<ASN1_IA5STRING_free>> comment{
       static_cast<ASN1_IA5STRING*>(X509_get_ext_d2i(&certificate, NID_netscape_comment, nullptr, nullptr))};
   const auto text = comment ? std::string{comment->data, comment->data + comment->length} : "";
@@ -96,6 +104,17 @@ std::int64_t time_made_ms(const X509& certificate) {
   // extension unchecked from a signing request.
   const auto made_ms = config::parse_integer(text.substr(time_comment_lead.size())).value_or(0);
   return made_ms >= begin_ms && made_ms <= begin_ms + (clock_skew_s + 1) * 1000 ? made_ms : begin_ms;
+}
+
+bool copy_from_predecessor(const certificate_content& content, X509& certificate) {
+  bool is_good = X509_set_subject_name(&certificate, X509_get_subject_name(content.predecessor)) == 1;
+  for (int i = 0; i < X509_get_ext_count(content.predecessor); ++i) {
+    auto* const extension = X509_get_ext(content.predecessor, i);
+    const int kind = OBJ_obj2nid(X509_EXTENSION_get_object(extension));
+    if (std::ranges::contains(content.extensions | std::views::keys, kind)) continue;
+    is_good &= X509_add_ext(&certificate, extension, /*loc=*/-1) == 1;
+  }
+  return is_good;
 }
 
 /// Creates a key and its certificate. If `issuer` is null, the certificate is self-signed.
@@ -122,6 +141,7 @@ result<key_pair> make_key_pair(const certificate_content& content, const key_pai
                                           reinterpret_cast<const unsigned char*>(value.c_str()), /*len=*/-1,
                                           /*loc=*/-1, /*set=*/0) == 1;
   }
+  if (content.predecessor != nullptr) is_good &= copy_from_predecessor(content, *certificate);
   is_good &= X509_set_issuer_name(certificate, X509_get_subject_name(signer.certificate.get())) == 1;
   X509V3_CTX context{};
   X509V3_set_ctx(&context, signer.certificate.get(), certificate, /*req=*/nullptr, /*crl=*/nullptr, /*flags=*/0);
@@ -226,10 +246,7 @@ result<certificate_content> content_for(const certificate_order& order, const st
       .extensions = {{NID_basic_constraints, "critical,CA:FALSE"},
                      {NID_key_usage, "critical,digitalSignature"},
                      {NID_ext_key_usage, "serverAuth,clientAuth"},
-                     {NID_subject_key_identifier, "hash"},
-                     {NID_authority_key_identifier, "keyid,issuer"},
-                     {NID_subject_alt_name, alternative_names},
-                     {NID_netscape_comment, fmt::format("{}{}", time_comment_lead, wall_clock_ms())}},
+                     {NID_subject_alt_name, alternative_names}},
       .lifetime = order.lifetime};
   if (!order.identity.may_run_programs) content.subject.emplace(content.subject.begin(), NID_title, no_programs_title);
   return content;
@@ -243,6 +260,43 @@ result<void> copy_authority(const X509& authority, const std::filesystem::path& 
   return fail(errc::already_exists, "'{}' belongs to another CA; choose another directory", file.string());
 }
 
+/// The addresses and DNS names for which the certificate is valid.
+std::vector<std::string> hosts_of(const X509& certificate) {
+  const std::unique_ptr<GENERAL_NAMES, openssl_deleter<GENERAL_NAMES_free>> names{
+      static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(&certificate, NID_subject_alt_name, nullptr, nullptr))};
+  std::vector<std::string> hosts;
+  for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
+    int type = 0;
+    const auto* value =
+        static_cast<const ASN1_STRING*>(GENERAL_NAME_get0_value(sk_GENERAL_NAME_value(names.get(), i), &type));
+    if (type == GEN_DNS) hosts.emplace_back(value->data, value->data + value->length);
+    if (type != GEN_IPADD || (value->length != sizeof(in_addr) && value->length != sizeof(in6_addr))) continue;
+    std::array<char, INET6_ADDRSTRLEN> text{};
+    hosts.emplace_back(
+        ::inet_ntop(value->length == sizeof(in_addr) ? AF_INET : AF_INET6, value->data, text.data(), text.size()));
+  }
+  return hosts;
+}
+
+/// Signs a machine's certificate for a new key, and writes the machine's directory. Ignores the hosts of `order`.
+result<issued_certificate> write_machine_folder(certificate_content content, const certificate_order& order) {
+  content.extensions.insert(content.extensions.end(),
+                            {{NID_subject_key_identifier, "hash"},
+                             {NID_authority_key_identifier, "keyid,issuer"},
+                             {NID_netscape_comment, fmt::format("{}{}", time_comment_lead, wall_clock_ms())}});
+  const auto authority = read_authority(order.authority_folder);
+  if (!authority) return fail(authority.error());
+  const auto made = make_key_pair(content, &*authority);
+  if (!made) return fail(made.error());
+  auto written = prepare_key_folder(order.folder, {key_file, certificate_file});
+  if (written) written = copy_authority(*authority->certificate, order.folder / authority_file);
+  if (written) written = write_key_pair(*made, order.folder, certificate_file, key_file);
+  if (!written) return fail(written.error());
+  std::tm end{};
+  ASN1_TIME_to_tm(X509_get0_notAfter(made->certificate.get()), &end);
+  return issued_certificate{order.identity, hosts_of(*made->certificate), fmt::format("{:%Y-%m-%d}", end)};
+}
+
 }  // namespace
 
 trust::credential credential_of(const X509& certificate) {
@@ -254,7 +308,8 @@ trust::credential credential_of(const X509& certificate) {
   return {.name = names.empty() ? "" : names.back(),
           .is_server = has(NID_organizationalUnitName, to_string(machine_role::server)),
           .made_ms = time_made_ms(certificate),
-          .may_run_programs = !has(NID_title, no_programs_title)};
+          .may_run_programs = !has(NID_title, no_programs_title),
+          .expires_ms = to_time_ms(X509_get0_notAfter(&certificate))};
 }
 
 result<machine_identity> read_identity(const std::filesystem::path& certificate) {
@@ -295,19 +350,31 @@ result<issued_certificate> issue_certificate(const certificate_order& order) {
   for (auto& host : wanted_hosts) {
     if (std::ranges::count(hosts, host) == 0) hosts.push_back(std::move(host));
   }
-  const auto content = content_for(order, hosts);
-  if (!content) return fail(content.error());
-  const auto authority = read_authority(order.authority_folder);
-  if (!authority) return fail(authority.error());
-  const auto made = make_key_pair(*content, &*authority);
-  if (!made) return fail(made.error());
-  auto written = prepare_key_folder(order.folder, {key_file, certificate_file});
-  if (written) written = copy_authority(*authority->certificate, order.folder / authority_file);
-  if (written) written = write_key_pair(*made, order.folder, certificate_file, key_file);
-  if (!written) return fail(written.error());
-  std::tm end{};
-  ASN1_TIME_to_tm(X509_get0_notAfter(made->certificate.get()), &end);
-  return issued_certificate{std::move(hosts), fmt::format("{:%Y-%m-%d}", end)};
+  return content_for(order, hosts).and_then([&](const auto& content) { return write_machine_folder(content, order); });
+}
+
+result<issued_certificate> renew_certificate(const renewal_order& order) {
+  std::error_code ignored;
+  auto file = order.certificate;
+  if (std::filesystem::is_directory(file, ignored)) file /= certificate_file;
+  const auto existing = read_pem_certificate(file);
+  const auto identity = existing ? read_identity(file) : fail(existing.error());
+  const auto signer = identity ? read_pem_certificate(order.signer_folder / authority_file) : fail(identity.error());
+  if (!signer) return fail(signer.error());
+  if (X509_verify(existing->get(), X509_get0_pubkey(signer->get())) != 1) {
+    return fail(errc::permission_denied,
+                "the CA in '{}' has not signed '{}'; if you are replacing the CA, name the one that has with --old-ca",
+                order.signer_folder.string(), file.string());
+  }
+  const std::chrono::milliseconds validity{to_time_ms(X509_get0_notAfter(existing->get())) -
+                                           to_time_ms(X509_get0_notBefore(existing->get()))};
+  const auto same_lifetime = std::max(std::chrono::floor<std::chrono::days>(validity), std::chrono::days{1});
+  return write_machine_folder(
+      {.subject = {},
+       .extensions = {},
+       .lifetime = order.lifetime.count() != 0 ? order.lifetime : same_lifetime,
+       .predecessor = existing->get()},
+      {.identity = *identity, .authority_folder = order.authority_folder, .folder = order.folder});
 }
 
 }  // namespace muster::os

@@ -53,6 +53,7 @@ struct certificate_order {
 };
 
 struct issued_certificate {
+  machine_identity identity;
   std::vector<std::string> hosts;
   std::string last_day;  ///< the day on which the certificate expires, in UTC, such as 2031-01-31
 };
@@ -61,5 +62,18 @@ struct issued_certificate {
 /// necessary. The certificate is valid for both TLS clients and TLS servers. Fails with `already_exists`, and writes
 /// nothing, if the directory already holds a key, a certificate or another CA's certificate.
 [[nodiscard]] result<issued_certificate> issue_certificate(const certificate_order& order);
+
+struct renewal_order {
+  std::filesystem::path certificate{};    ///< the existing certificate's file, or the directory that has it
+  std::filesystem::path signer_folder{};  ///< the directory with the certificate of the CA that has signed it
+  std::filesystem::path authority_folder{};
+  std::filesystem::path folder{};
+  std::chrono::days lifetime{};  ///< zero for the lifetime of the existing certificate
+};
+
+/// Like `issue_certificate`, but takes the subject and the extensions from an existing certificate, which may have
+/// expired. The key is always new, because a renewal must not make the stolen key of a revoked certificate valid again.
+/// Fails with `permission_denied` unless the CA in `order.signer_folder` has signed the existing certificate.
+[[nodiscard]] result<issued_certificate> renew_certificate(const renewal_order& order);
 
 }  // namespace muster::os

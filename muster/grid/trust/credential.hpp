@@ -13,6 +13,7 @@ struct credential {
   /// lower bound.
   std::int64_t made_ms{0};
   bool may_run_programs{true};
+  std::int64_t expires_ms{0};
 };
 
 /// The other end of a connection.
