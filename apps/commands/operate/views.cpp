@@ -14,6 +14,7 @@ namespace muster::apps::operate {
 namespace {
 
 constexpr std::size_t status_rows_max = 10;
+constexpr std::size_t date_size = std::string_view{"2031-01-31"}.size();
 
 colour colour_of(std::string_view state) {
   if (state == "active" || state == "up" || state == "passing") return colour::green;
@@ -30,6 +31,7 @@ std::string failure_text(const json::value& failure) {
 table_cell cell_of(const json::value& item, std::string_view column) {
   if (column == "state") return {state_text(item), colour_of(state_text(item))};
   if (column == "last failure") return {failure_text(item.at("last_failure"))};
+  if (column == "certificate expires") return {field(item, "certificate_expires").substr(0, date_size)};
   if (column == "node" && !item.as_object().contains(column)) column = "name";
   if (column == "replica" || column == "service" || column == "member") column = "name";
   if (const auto* list = item.as_object().if_contains(column); list != nullptr && list->is_array()) {
@@ -94,7 +96,7 @@ std::string state_text(const json::value& item) {
 std::string list_view(std::string_view noun, const json::array& items) {
   const std::map<std::string_view, std::vector<std::string>> columns{
       {"servers", {"id", "node", "state", "pid", "uptime", "restarts", "last failure"}},
-      {"nodes", {"node", "state", "running", "servers", "load", "version", "host"}},
+      {"nodes", {"node", "state", "running", "servers", "load", "version", "host", "address", "certificate expires"}},
       {"services", {"service", "state", "passing", "warning", "critical", "idle", "sources", "tags"}},
       {"tokens", {"name", "right"}},
       {"members", {"member", "state", "roles", "address"}},

@@ -39,6 +39,8 @@ export interface GridNode {
   load: number | null;
   version: string | null;
   host: string | null;
+  address: string | null;
+  certificate_expires: string | null;
 }
 export interface Registered {
   service: string;
@@ -49,7 +51,6 @@ export interface Registered {
 export interface NodeDetail {
   registered?: Registered[];
   zone?: string | null;
-  address?: string;
   system?: string;
   processors?: number;
   data_directory?: string;

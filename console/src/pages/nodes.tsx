@@ -15,6 +15,8 @@ const columns: Column<GridNode>[] = [
   { title: "Running", value: ({ running, servers }) => `${running ?? "?"} of ${servers}` },
   { title: "Load", value: ({ load }) => load?.toFixed(2) },
   { title: "Host", value: ({ host }) => host },
+  { title: "Address", value: ({ address }) => address },
+  { title: "Certificate expires", value: ({ certificate_expires }) => certificate_expires?.slice(0, 10) },
   { title: "Version", value: ({ version }) => version },
 ];
 
@@ -47,7 +49,8 @@ export const Nodes = (): ReactElement => (
   </Page>
 );
 
-function KnownNode({ node: { name, state, running, host, load, version } }: { node: GridNode }): ReactElement {
+function KnownNode({ node }: { node: GridNode }): ReactElement {
+  const { name, state, running, host, address, load, version } = node;
   const { services } = useGrid();
   const revision = useMemo(() => [state, services], [state, services]);
   const { answer: detail } = useAnswer<NodeDetail>(path`nodes/${name}`, revision);
@@ -79,7 +82,7 @@ function KnownNode({ node: { name, state, running, host, load, version } }: { no
           <Facts
             facts={{
               Host: host,
-              Address: detail?.address,
+              Address: address,
               Zone: detail?.zone,
               System: detail?.system,
               Processors: detail?.processors,

@@ -7,6 +7,7 @@
 #include "muster/grid/catalog/named_map.hpp"
 #include "muster/grid/locator/activity.hpp"
 #include "muster/grid/node/protocol/messages.hpp"
+#include "muster/grid/trust/credential.hpp"
 
 namespace muster::deployment {
 
@@ -14,13 +15,14 @@ namespace muster::deployment {
 struct active_node final : catalog::counted<active_node> {
   active_node(descriptor::node_facts in_facts, std::string in_address, const node_protocol::load_averages& in_load,
               node_protocol::node_condition in_condition = {}, bool in_runs_programs = true,
-              bool in_may_run_programs = true)
+              const trust::credential& certificate = {})
       : facts{std::move(in_facts)},
         address{std::move(in_address)},
         load{in_load},
         condition{std::move(in_condition)},
         runs_programs{in_runs_programs},
-        may_run_programs{in_may_run_programs} {}
+        may_run_programs{certificate.may_run_programs},
+        certificate_expires_ms{certificate.expires_ms} {}
 
   [[nodiscard]] std::string_view id() const noexcept { return facts.name; }
 
@@ -29,7 +31,8 @@ struct active_node final : catalog::counted<active_node> {
   node_protocol::load_averages load;
   node_protocol::node_condition condition;  ///< the node's version and health
   bool runs_programs;
-  bool may_run_programs;  ///< whether the node's certificate allows it to run programs
+  bool may_run_programs;                ///< whether the node's certificate allows it to run programs
+  std::int64_t certificate_expires_ms;  ///< 0 if the node has shown no certificate
 };
 
 struct reported_server final : catalog::counted<reported_server> {

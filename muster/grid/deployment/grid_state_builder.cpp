@@ -200,7 +200,7 @@ void grid_state_builder::update_node(const std::string& name) {
   if (const auto found = nodes_.find(name); found != nodes_.end() && found->second.has_reported) {
     const auto& node = found->second;
     const auto record = make_record<active_node>(node.facts, node.origin.address, node.load, node.condition,
-                                                 node.runs_programs, node.origin.certificate.may_run_programs);
+                                                 node.runs_programs, node.origin.certificate);
     current_.nodes.set(record);
     if (current_.seen_nodes.find(name) == nullptr && current_.seen_nodes.size() < shared_.settings.nodes_max) {
       current_.seen_nodes.set(record);

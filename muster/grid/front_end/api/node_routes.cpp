@@ -1,6 +1,7 @@
 #include <array>
 #include <cmath>
 
+#include "muster/config/ip_network.hpp"
 #include "muster/config/number_text.hpp"
 #include "muster/grid/daemon/settings/machine_position.hpp"
 #include "muster/grid/front_end/api/call.hpp"
@@ -24,7 +25,16 @@ std::map<std::string_view, server_tally> tally_by_node(const registry::published
   return tallies;
 }
 
-json::object summarise_node(const deployment::grid_state& grid, const std::string& name, server_tally servers) {
+/// The address that the machine's agent advertises, or else the one from which its node has connected.
+std::string address_of_machine(const registry::published_state& state, const std::string& name) {
+  const auto* host = state.services.find_host(name);
+  if (host != nullptr && host->role != catalog::host_role::external) return host->address;
+  const auto* node = state.nodes.nodes.find(name);
+  return node != nullptr ? config::without_port(node->address) : "";
+}
+
+json::object summarise_node(const registry::published_state& state, const std::string& name, server_tally servers) {
+  const auto& grid = state.nodes;
   json::object out{{"name", text(name)},
                    {"state", grid.is_awaited(name) ? "connecting" : "down"},
                    {"servers", servers.deployed},
@@ -32,6 +42,8 @@ json::object summarise_node(const deployment::grid_state& grid, const std::strin
                    {"load", nullptr},
                    {"version", nullptr},
                    {"host", nullptr},
+                   {"address", text_or_null(address_of_machine(state, name))},
+                   {"certificate_expires", nullptr},
                    {"runs_programs", nullptr}};
   const auto* node = grid.nodes.find(name);
   if (node == nullptr) return out;
@@ -43,6 +55,7 @@ json::object summarise_node(const deployment::grid_state& grid, const std::strin
   if (node->load[0] >= 0) out["load"] = std::round(static_cast<double>(node->load[0]) * 100) / 100;
   out["version"] = text_or_null(condition.daemon.version);
   out["host"] = text(node->facts.hostname);
+  if (node->certificate_expires_ms != 0) out["certificate_expires"] = to_time_text(node->certificate_expires_ms);
   out["runs_programs"] = node->runs_programs;
   if (const auto* missing = grid.missing_changes.get(name); missing != nullptr && !(*missing)->kept_servers.empty()) {
     auto& kept = out["kept_servers"].emplace_array();
@@ -81,7 +94,7 @@ json::array nodes_of(const call& asked) {
   auto tallies = tally_by_node(*asked.state);
   json::array nodes;
   const auto names = asked.replica.administration->node_names();
-  for (const auto& name : names) nodes.emplace_back(summarise_node(asked.state->nodes, name, tallies[name]));
+  for (const auto& name : names) nodes.emplace_back(summarise_node(*asked.state, name, tallies[name]));
   return nodes;
 }
 
@@ -90,9 +103,8 @@ void list_nodes(const call& asked) { asked.answer(nodes_of(asked)); }
 void describe_node(const call& asked) {
   const auto known = asked.replica.administration->host_of({registry::process_kind::node, asked.name});
   if (!known) return asked.refuse(known.error().cause);
-  auto out = summarise_node(asked.state->nodes, asked.name, tally_by_node(*asked.state)[asked.name]);
+  auto out = summarise_node(*asked.state, asked.name, tally_by_node(*asked.state)[asked.name]);
   if (const auto* node = asked.state->nodes.nodes.find(asked.name)) {
-    out["address"] = text(node->address);
     out["system"] = text(fmt::format("{} {} {}", node->facts.os, node->facts.release, node->facts.machine));
     out["processors"] = node->facts.processors;
     out["data_directory"] = text(node->facts.data_directory);
