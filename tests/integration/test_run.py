@@ -319,7 +319,7 @@ class PlacementTest(RunTest):
         self.assertIn("node 'b'", self.muster("run", "web", "--copies", 2, *WEB, status=1))
         self.assertEqual(self.run_copies(2, "--on", "a", "--delay", 0), ["a", "a"])
 
-    def test_keep_replaces_the_copies_of_a_dead_machine_as_the_recovery_guide_says(self):
+    def test_keep_replaces_the_copies_of_a_dead_machine_and_no_others(self):
         self.grid.add_agent("c", self.agent, "--run-programs").start()
         self.assertEqual(self.run_copies(3, "--env", "V=1"), ["a", "b", "c"])
         pids = self.servers("pid")

@@ -100,7 +100,7 @@ result<json::value> api_client::call(const std::string& method, std::initializer
   return call_route(std::bind_front(&api_client::send, this), method, path, parameters, std::move(body));
 }
 
-result<json::value> api_client::find(std::initializer_list<std::string_view> path) const {
+result<json::value> api_client::find(std::initializer_list<std::string_view> path, const std::string& method) const {
   const auto send_or_null = [this](const api::request& asked) {
     auto answer = send(asked);
     json::error_code ignored;
@@ -110,7 +110,7 @@ result<json::value> api_client::find(std::initializer_list<std::string_view> pat
     }
     return answer;
   };
-  return call_route(send_or_null, "GET", path);
+  return call_route(send_or_null, method, path);
 }
 
 result<api::response> api_client::send(const api::request& asked) const {

@@ -29,8 +29,9 @@ class api_client {
   /// rejects the request, the error is `conflict` or `already_exists`. After any other error, create a new client.
   [[nodiscard]] result<json::value> call(const std::string& method, std::initializer_list<std::string_view> path,
                                          const pairs& parameters = {}, std::string body = {}) const;
-  /// Reads one item like `call`, but returns null if the replica answers with the code `not_found`.
-  [[nodiscard]] result<json::value> find(std::initializer_list<std::string_view> path) const;
+  /// Reads or deletes one item like `call`, but returns null if the replica answers with the code `not_found`.
+  [[nodiscard]] result<json::value> find(std::initializer_list<std::string_view> path,
+                                         const std::string& method = "GET") const;
   [[nodiscard]] command_timeouts timeouts() const { return login_.timeouts(); }
   /// Whether the user has chosen the replica that answers.
   [[nodiscard]] bool names_replica() const { return names_replica_; }

@@ -176,6 +176,22 @@ result<int> remove_item(const command_line& line, std::string_view route, std::s
   return 0;
 }
 
+result<int> forget_node(const command_line& line) {
+  const api_client registry{line};
+  auto nodes = registry.find({"nodes", line.name}, "DELETE");
+  const bool was_known = nodes && !nodes->is_null();
+  if (nodes && !was_known) nodes = registry.call("GET", {"nodes"}, {{"at", "master"}});
+  if (!nodes) return fail(nodes.error());
+  const auto is_named = [&](const json::value& node) { return field(node, "name") == line.name; };
+  if (!was_known && std::ranges::any_of(nodes->as_array(), is_named)) {
+    return fail(errc::conflict, "node '{}' still has a session, or a descriptor declares it; see `muster nodes list`",
+                line.name);
+  }
+  const auto* const outcome = was_known ? "forgotten" : "already forgotten, or never known";
+  fmt::print("{}", line.writes_json ? json_line(*nodes) : fmt::format("{}: {}\n", printable(line.name), outcome));
+  return 0;
+}
+
 result<int> with_selected_servers(const command_line& line, servers_command command) {
   const api_client registry{line};
   const auto selected = registry.call("GET", {"servers"}, line.selection);

@@ -13,6 +13,10 @@ using command_line = config::operate_command_line;
 [[nodiscard]] result<int> describe_item(const command_line& line, std::string_view route);
 /// Deletes the item that the operand names, and prints its name with the word `outcome`.
 [[nodiscard]] result<int> remove_item(const command_line& line, std::string_view route, std::string_view outcome);
+/// Runs `muster nodes replace`, which moves the copies of `muster run` to another node.
+[[nodiscard]] result<int> replace_node(const command_line& line);
+/// Runs `muster nodes forget`, which also succeeds if the grid has already forgotten the node.
+[[nodiscard]] result<int> forget_node(const command_line& line);
 /// Drains or resumes a node.
 [[nodiscard]] result<int> change_node(const command_line& line);
 [[nodiscard]] result<int> promote_replica(const command_line& line);

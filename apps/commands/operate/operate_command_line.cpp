@@ -18,7 +18,7 @@ struct operate_noun {
 
 constexpr auto operate_nouns = std::to_array<operate_noun>({
     {"servers", "server", "List, start, stop and restart servers; read their logs."},
-    {"nodes", "", "List, drain, resume and revoke nodes.",
+    {"nodes", "", "List, drain, resume, replace and revoke nodes.",
      "These verbs also work with `muster node`. Without a verb, `muster node` runs a node."},
     {"replicas", "replica", "List, promote, rejoin and forget replicas; pause failover."},
     {"backup", "backups", "Back up and restore a running grid."},
@@ -184,6 +184,14 @@ void add_node_operand(verb_parser& parser, operate_command_line& line) {
   parser.add_operand("NODE", line.name, "The node's name.");
 }
 
+void add_replace_options(verb_parser& parser, operate_command_line& line) {
+  parser.manual.exit_status = "0 no server remains on OLD_NODE; 1 failed, or a server remains; 2 wrong usage.";
+  parser.add_operand("OLD_NODE", line.name, "The node that is dead, or that you are retiring.");
+  parser.add_operand("NEW_NODE", line.successor, "The node that takes its copies. It must be up, and run programs.");
+  add_switch(parser, line.parameters, "--dry-run", "Show which copies would move, without changing anything.");
+  add_switch(parser, line.parameters, "--allow-down", "Move even the last available instance of a service.");
+}
+
 void add_revoke_options(verb_parser& parser, operate_command_line& line) {
   add_node_operand(parser, line);
   add_parameter(parser, line.parameters, "--until", "MS",
@@ -288,7 +296,8 @@ constexpr auto operate_rows = std::to_array<operate_row>({
      "Send a signal to servers.", "shop-1 SIGHUP"},
     {"servers", "logs", operate_verb::servers_logs, via::any_replica, add_server_log_options,
      "Show the output of servers.", "--group Tills -f", "", "log"},
-    {"nodes", "list", operate_verb::nodes_list, via::any_replica, add_list_options, "List the nodes.", "--json"},
+    {"nodes", "list", operate_verb::nodes_list, via::any_replica, add_list_options,
+     "List the nodes, with their addresses and when their certificates expire.", "--json"},
     {"nodes", "describe", operate_verb::nodes_describe, via::any_replica, add_node_operand,
      "Show detailed information about a node.", "node1"},
     {"nodes", "drain", operate_verb::nodes_drain, via::master_first, add_drain_options,
@@ -297,8 +306,14 @@ constexpr auto operate_rows = std::to_array<operate_row>({
      "command, and the node stays drained across restarts."},
     {"nodes", "resume", operate_verb::nodes_resume, via::any_replica, add_node_operand,
      "Allow a drained node to run its servers again.", "node1"},
+    {"nodes", "replace", operate_verb::nodes_replace, via::master, add_replace_options,
+     "Move the copies of `muster run` from one node to another.", "web7 web8 --dry-run",
+     "Each program gets a rolling update, which is rolled back if it fails. Files and data do not move, so install the "
+     "programs on NEW_NODE first. The command names the servers that it cannot move, such as those of descriptors. If "
+     "it is interrupted, run it again."},
     {"nodes", "forget", operate_verb::nodes_forget, via::master, add_node_operand,
-     "Stop reporting a permanently removed agent as missing.", "web7"},
+     "Stop reporting a permanently removed agent as missing.", "web7",
+     "The command also succeeds if the grid has already forgotten the agent."},
     {"nodes", "revoke", operate_verb::nodes_revoke, via::any_replica, add_revoke_options,
      "Revoke all certificates issued to a machine so far.", "web7",
      "Replicas and agents close their connections with the machine, and reject new connections that use a revoked "
@@ -384,12 +399,15 @@ void declare_operate_verb(verb_parser& parser, const operate_row& row, operate_c
   add_json_option(parser, line.writes_json);
   if (row.connection != via::none) add_connection_options(parser, line.properties);
   parser.accept_properties(line.properties);
-  parser.on_parsed([&] {
+  parser.on_parsed([&]() -> result<void> {
     line.noun = row.noun;
     line.verb = row.verb;
     line.program = parser.full_name();
     line.action = row.action;
     line.connection = row.connection;
+    if (row.action == operate_verb::nodes_replace && line.name == line.successor) {
+      return fail(errc::invalid_argument, "OLD_NODE and NEW_NODE must be different nodes");
+    }
     return parser.get_option_no_throw("SERVER") != nullptr ? check_selection(row, line) : result<void>{};
   });
 }

@@ -30,6 +30,7 @@ enum class operate_verb : std::uint8_t {
   nodes_describe,
   nodes_drain,
   nodes_resume,
+  nodes_replace,
   nodes_forget,
   nodes_revoke,
   nodes_leave,
@@ -72,11 +73,12 @@ struct operate_command_line {
 
   std::string help{};  ///< if not empty, only this text is printed
   std::string noun{};
-  std::string verb{};     ///< the subcommand, such as `list`; empty for `muster status`
-  std::string program{};  ///< the full command, for use in messages
-  std::string name{};     ///< the operand: a node, a replica, a service, an instance or a directory
-  pairs selection{};      ///< the query parameters that select the items, such as `app` or `node`
-  pairs parameters{};     ///< the query parameters of the request that carries out the verb
+  std::string verb{};       ///< the subcommand, such as `list`; empty for `muster status`
+  std::string program{};    ///< the full command, for use in messages
+  std::string name{};       ///< the operand: a node, a replica, a service, an instance or a directory
+  std::string successor{};  ///< the second operand of `muster nodes replace`
+  pairs selection{};        ///< the query parameters that select the items, such as `app` or `node`
+  pairs parameters{};       ///< the query parameters of the request that carries out the verb
   pairs properties{};
   bool writes_json{};
   bool writes_names{};  ///< --quiet: print only names

@@ -45,7 +45,8 @@ result<int> run_operate_verb(const operate::command_line& line) {
     case nodes_describe: return operate::describe_item(line, "nodes");
     case nodes_drain:
     case nodes_resume: return operate::change_node(line);
-    case nodes_forget:
+    case nodes_replace: return operate::replace_node(line);
+    case nodes_forget: return operate::forget_node(line);
     case replicas_forget: return operate::remove_item(line, line.noun, "forgotten");
     case nodes_revoke: return operate::revoke_machine(line);
     case nodes_leave: return operate::leave_grid(line);

@@ -43,6 +43,9 @@ void agent_tracker::follow(const std::vector<agents::presence_change>& changes, 
 result<void> agent_tracker::forget(const std::string& agent) {
   const auto misses_it = [&](const replica_report& replica) { return replica.roster.lost.contains(agent); };
   if (roster_.lost().get(agent) == nullptr && !(replicas_ && std::ranges::any_of(replicas_->replicas, misses_it))) {
+    if (roster_.is_present(agent)) {
+      return fail(errc::conflict, "agent '{}' does not count as missing yet; try again in a few seconds", agent);
+    }
     return fail(errc::not_found, "no missing agent is named '{}'; `muster status` shows the agents that are missing",
                 agent);
   }

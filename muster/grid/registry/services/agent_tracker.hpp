@@ -23,8 +23,8 @@ class agent_tracker {
 
   /// Updates the roster from `changes` and from the other replicas' reports. Call it in each turn.
   void follow(const std::vector<agents::presence_change>& changes, const published_state& state, instant now);
-  /// Removes a missing agent from the roster. Fails with `not_found` unless an active replica reports the agent as
-  /// missing.
+  /// Removes a missing agent from the roster. Unless an active replica reports the agent as missing, it fails with
+  /// `conflict` if the roster still has the agent, and otherwise with `not_found`.
   [[nodiscard]] result<void> forget(const std::string& agent);
   /// Writes the roster to disk. `follow` calls it once a second while the roster changes, and otherwise once a minute.
   void save();

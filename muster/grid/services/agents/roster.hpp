@@ -55,6 +55,7 @@ class roster {
   void handle_tick(std::int64_t now_ms);
 
   [[nodiscard]] const lost_agents& lost() const noexcept { return lost_; }
+  [[nodiscard]] bool is_present(const std::string& agent) const { return present_.contains(agent); }
   /// The agents that were alive according to the stored roster, and about which this process has no news yet.
   [[nodiscard]] std::set<std::string> expected() const;
   [[nodiscard]] roster_summary summary() const;
