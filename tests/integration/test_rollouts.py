@@ -194,7 +194,7 @@ class OutageTest(RolloutTest):
         file = self.folder / "env"
         file.touch()
         self.run_web("--env-file", file)
-        self.hold("run", "web", "--check", "/health", "--stable", "1h", "--", "./web")
+        self.hold("run", "web", "--replace", "--check", "/health", "--stable", "1h", "--", "./web")
         self.wait_ports(1)
         pids = self.servers("pid")
         file.unlink()
@@ -262,9 +262,22 @@ class OptionsTest(RolloutTest):
                          self.muster("run", "web", "--check", "/health", *options, "--env", "B=2", "--tag", "y",
                                      "--print", "--", *GATED))
 
+    def test_a_new_release_does_not_silently_drop_the_copies_and_variables(self):
+        self.run_web("--copies", 2, "--env", "PASSWORD=s3cret", "--env", "V=1")
+        pids = self.servers("pid")
+        for options in ((), ("--dry-run",)):
+            refusal = self.run_web("--env", "V=2", *options, status=1)
+            self.assertRegex(refusal, "would drop them: --copies 2, --env PASSWORD; .*--keep.*--replace")
+            self.assertNotIn("s3cret", refusal)
+        self.assertEqual(self.servers("pid"), pids)
+        self.assertIn("excludes", self.run_web("--keep", "--replace", status=2))
+        self.assertIn("the program must follow", self.muster("run", "web", "--replace", "--copies", 1, status=2))
+        self.assertIn("- variable PASSWORD", self.run_web("--replace", "--env", "V=2"))
+        self.assertEqual(list(self.servers("id")), ["web-1"])
+
     def test_a_rollback_brings_back_the_copies_of_a_forgotten_option(self):
         self.run_web("--copies", 3)
-        self.assertIn("scaled down from 3 copies to one", self.run_web("--env", "V=2"))
+        self.assertIn("changed from 3 to 1", self.run_web("--replace", "--env", "V=2"))
         self.assertIn("Nothing has changed", self.run_web("--env", "V=2"))
         self.assertIn("added: web-2, web-3", self.muster("app", "rollback", "web", "--dry-run"))
         self.muster("run", "web", "--copies", 2)

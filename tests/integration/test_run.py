@@ -261,7 +261,6 @@ class UpdateTest(RunTest):
         for words, suggestion in ((run_web, "app remove web"),
                                   (run_web, "servers restart --app web"),
                                   (("servers", "stop", "web-1", *option), "servers disable web-1"),
-                                  (("run", "web", "--dry-run", *option, *WEB), "run web --copies 2"),
                                   (("run", "web", "--copies", 0, *option), "run web --copies 2")):
             self.assertIn(f": muster {suggestion} {' '.join(option)}\n", self.muster(*words))
 
@@ -316,7 +315,7 @@ class PlacementTest(RunTest):
         self.assertEqual(self.run_copies(2, "--on", "b"), ["b", "b"])
         self.second.stop()
         self.wait_ports(0)
-        self.assertIn("node 'b'", self.muster("run", "web", "--copies", 2, *WEB, status=1))
+        self.assertIn("node 'b'", self.muster("run", "web", "--replace", "--copies", 2, *WEB, status=1))
         self.assertEqual(self.run_copies(2, "--on", "a", "--delay", 0), ["a", "a"])
 
     def test_keep_replaces_the_copies_of_a_dead_machine_and_no_others(self):

@@ -34,8 +34,8 @@ class RealProgramTest(RunTest):
         output = self.muster("run", "web", "--copies", 2, "--grace", "3s", "--", "./web", "gate=never", status=1)
         self.assertIn("fails its check", output)
         self.assertEqual([ask(port)["arguments"] for port in self.wait_ports(2)], [[], []])
-        self.assertIn("2 of 2 passing", self.muster("run", "web", "--copies", 2, "--check", "none", "--", "./web",
-                                                    "gate=never"))
+        self.assertIn("2 of 2 passing", self.muster("run", "web", "--replace", "--copies", 2, "--check", "none", "--",
+                                                    "./web", "gate=never"))
 
     def test_a_worker_passes_without_a_port(self):
         self.assertRegex(self.muster("run", "web", "--grace", "100ms", "--", "./web", "gate=never"),
@@ -140,7 +140,8 @@ class StopTest(RunTest):
                     self.assertEqual(list(self.servers("id")), [server])
                     self.assertEqual([ask(port)["arguments"] for port in self.ports()], [[version]])
                 # Without --check, the new copy is still held to its port.
-                self.muster("run", "web", "--start-first", "--grace", "1s", "--", "./web", "gate=never", status=1)
+                self.assertIn("fails its check", self.muster("run", "web", "--replace", "--start-first", "--grace",
+                                                             "1s", "--", "./web", "gate=never", status=1))
             finally:
                 is_done.set()
             client.result()

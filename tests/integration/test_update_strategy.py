@@ -33,7 +33,7 @@ class StrategyTest(RunTest):
     def test_scaling_a_failed_update_and_the_options_of_a_rollback_leave_it_alone(self):
         self.keep("--env", "V=2")
         self.muster("run", "web", "--copies", 2)
-        self.muster("run", "web", "--", "/missing", status=1)
+        self.assertIn("/missing", self.muster("run", "web", "--replace", "--", "/missing", status=1))
         self.muster("app", "rollback", "web", "--stop-first", "--stable", "0s")
         self.check_copies("web-1b", "web-2b")
         self.muster("app", "rollback", "web")
@@ -43,7 +43,7 @@ class StrategyTest(RunTest):
         pids = self.servers("pid")
         self.assertNotIn("Nothing has changed", self.keep("--stop-first"))
         self.assertEqual(self.strategy(), {**STRATEGY, "order": "stop-first"})
-        self.muster("run", "web", "--check", "/health", "--", "./web")
+        self.muster("run", "web", "--replace", "--check", "/health", "--", "./web")
         self.assertEqual(self.strategy(), {"order": "stop-first", "delay": "1s", "stable": "0s"})
         self.assertEqual((self.servers("pid"), len(self.agent.api().get("/applications/web/versions"))), (pids, 1))
 

@@ -153,7 +153,7 @@ class VersionTest(ProgramTest):
 
     def test_an_undo_does_not_wait_for_the_stable_time(self):
         self.run_web("red")
-        with subprocess.Popen(self.command("run", "web", "--stable", "1h", "--", "./web", "blue"),
+        with subprocess.Popen(self.command("run", "web", "--replace", "--stable", "1h", "--", "./web", "blue"),
                               stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as update:
             wait_equal(lambda: self.arguments(1), ["blue"])
             self.muster("app", "undo", "web")
@@ -197,7 +197,7 @@ class AwayTest(ProgramTest):
         wait_equal(lambda: self.arguments(2), ["green"] * 2)
 
     def test_a_machine_that_dies_during_an_update_does_not_keep_the_others_from_going_back(self):
-        words = ("run", "web", "--copies", 2, "--delay", "0s", "--stable", "3s", "--", "./web", "blue")
+        words = ("run", "web", "--replace", "--copies", 2, "--delay", "0s", "--stable", "3s", "--", "./web", "blue")
         with subprocess.Popen(self.command(*words), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as run:
             wait_equal(lambda: self.arguments(2), ["blue"] * 2)
             self.second.kill()

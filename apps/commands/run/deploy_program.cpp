@@ -76,9 +76,10 @@ result<void> prepare(const config::deploy_program& command, const program_templa
   start.found = *std::move(found);
   recognise_retry(command, program, start);
   if (!start.same_rollout.empty()) return {};
-  return plan_deployment(command, program, start.found).transform([&](auto planned) {
-    start.wanted = std::move(planned);
-  });
+  auto planned = plan_deployment(command, program, start.found);
+  if (!planned) return fail(planned.error());
+  start.wanted = *std::move(planned);
+  return command.prints ? result<void>{} : check_drops_nothing(command, start.wanted, start.found);
 }
 
 /// Connects to the grid and plans the deployment. Retries for a few seconds, because the agent may still be starting.
@@ -227,12 +228,6 @@ void report_changes(const config::deploy_program& command, const starting_point&
   if (!changes.empty() && (deployed || command.is_dry_run)) {
     report.say("{} {}:\n{}", command.name, command.is_dry_run ? "would change" : "changes", app::changes_text(changes));
     std::ignore = std::fflush(stdout);
-  }
-  if (deployed && !command.has_copies && deployed->copies.size() > start.wanted.copies.size()) {
-    print_warning("muster run",
-                  fmt::format("without --copies or --keep, the program is scaled down from {1} copies to one; to get "
-                              "them back: muster run {0} --copies {1}{2}",
-                              command.name, deployed->copies.size(), grid_options_text(command.properties)));
   }
   if (!command.is_dry_run) return;
   report.fields["changed"] = !changes.empty();

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <ranges>
+
+#include <fmt/ranges.h>
 
 #include "muster/base/duration_text.hpp"
 #include "muster/config/number_text.hpp"
@@ -45,7 +48,7 @@ config::deploy_program options_of(const program_application& deployed) {
   std::ranges::transform(program.environment, std::back_inserter(out.environment), from_literal);
   // Drop PORT, which `template_of` adds itself.
   if (out.port != 0 && !out.environment.empty()) out.environment.erase(out.environment.begin());
-  if (const auto tags = property("Muster.Service.Tags"); !tags.empty()) out.tags = {tags};
+  out.tags = property("Muster.Service.Tags") | std::views::split(',') | std::ranges::to<std::vector<std::string>>();
   return out;
 }
 
@@ -67,7 +70,73 @@ std::vector<std::string> merge_tags(std::vector<std::string> deployed, const std
   return deployed;
 }
 
+/// Whether the program has the check that it would get without `--check`.
+bool has_default_check(config::deploy_program options) {
+  const auto as_deployed = template_of(options);
+  options.check.clear();
+  return template_of(options) == as_deployed;
+}
+
+/// The options of the `deployed` program that `line` omits, and that `wanted` therefore lacks.
+std::vector<std::string> dropped_options(const config::deploy_program& line, const program_application& deployed,
+                                         const program_application& wanted) {
+  using options = config::deploy_program;
+  const auto old = options_of(deployed);
+  const auto next = options_of(wanted);
+  std::vector<std::string> out;
+  if (!line.has_copies && deployed.copies.size() != 1) {
+    out.push_back(fmt::format("--copies {}", deployed.copies.size()));
+  }
+  if (line.nodes.empty() && !deployed.allowed_nodes.empty()) {
+    out.push_back(fmt::format("--on {}", fmt::join(deployed.allowed_nodes, ",")));
+  }
+  if (old.port != 0 && line.port == 0) out.push_back(fmt::format("--port {}", old.port));
+  if (old.is_on_demand && !line.is_on_demand) out.emplace_back("--on-demand");
+  if (old.restarts_failing && !line.restarts_failing) out.emplace_back("--restart-failing");
+  const auto drops = [&](auto text) { return (line.*text).empty() && !(old.*text).empty() && old.*text != next.*text; };
+  if (drops(&options::check) && !has_default_check(old)) out.emplace_back("--check");  // its URL may hold a secret
+  for (const auto& [name, text] : {std::pair{"--grace", &options::grace},
+                                   {"--env-file", &options::environment_file},
+                                   {"--dir", &options::directory},
+                                   {"--as", &options::user},
+                                   {"--stop-signal", &options::stop_signal},
+                                   {"--stop-timeout", &options::stop_timeout}}) {
+    if (drops(text)) out.push_back(fmt::format("{} {}", name, old.*text));
+  }
+  const auto name_of = [](const std::string& variable) { return variable.substr(0, variable.find('=')); };
+  for (const auto& name : old.environment | std::views::transform(name_of)) {
+    if (!std::ranges::contains(line.environment, name, name_of)) out.push_back("--env " + name);
+  }
+  for (const auto& tag : old.tags) {
+    if (!std::ranges::contains(next.tags, tag)) out.push_back("--tag " + tag);
+  }
+  // The descriptor may have been edited by hand.
+  const auto expressible = template_of(old).value_or(deployed.program).properties;
+  for (const auto& name : deployed.program.properties | std::views::keys) {
+    if (!std::ranges::contains(expressible | std::views::keys, name)) out.push_back("the property " + name);
+  }
+  return out;
+}
+
 }  // namespace
+
+result<void> check_drops_nothing(const config::deploy_program& line, const program_application& wanted,
+                                 const grid_survey& found) {
+  if (!found.deployed || line.command.empty() || line.keeps || line.replaces) return {};
+  auto dropped = dropped_options(line, *found.deployed, wanted);
+  const auto& old = found.strategy;
+  const auto next = strategy_for(line, found);
+  if (old.starts_first && !line.starts_first && !line.stops_first) dropped.emplace_back("--start-first");
+  if (line.delay.empty() && old.delay != next.delay) dropped.push_back("--delay " + to_duration_text(old.delay));
+  if (line.stable_time.empty() && old.stable_time != next.stable_time) {
+    dropped.push_back("--stable " + to_duration_text(old.stable_time));
+  }
+  if (dropped.empty()) return {};
+  return fail(errc::conflict,
+              "this command omits settings that '{}' has now, and would drop them: {}; repeat them, add --keep to keep "
+              "them, or add --replace to drop them",
+              line.name, fmt::join(dropped, ", "));
+}
 
 result<config::deploy_program> with_kept_options(config::deploy_program line, const grid_survey& found) {
   if (!found.deployed) return line;
@@ -75,7 +144,7 @@ result<config::deploy_program> with_kept_options(config::deploy_program line, co
   if (const auto again = template_of(old); !again || *again != found.deployed->program) {
     return fail(
         errc::invalid_argument,
-        "--keep: '{}' has settings that `muster run` cannot express; deploy it once with all options, without --keep",
+        "--keep: '{}' has settings that `muster run` cannot express; deploy it once with all options and --replace",
         line.name);
   }
   if (old.port != 0 && line.port != 0 && line.port != old.port) {

@@ -8,6 +8,12 @@ namespace muster::apps {
 /// result would change a setting that the user has not named.
 [[nodiscard]] result<config::deploy_program> with_kept_options(config::deploy_program line, const grid_survey& found);
 
+/// Fails with `conflict` if deploying `wanted` would drop settings of the deployed program that `line` does not
+/// mention, unless it has `--keep` or `--replace`. The message lists those settings, without any value that could be a
+/// secret.
+[[nodiscard]] result<void> check_drops_nothing(const config::deploy_program& line, const program_application& wanted,
+                                               const grid_survey& found);
+
 /// The update strategy of this deployment. With `--keep`, omitted options come from the stored strategy.
 [[nodiscard]] catalog::update_strategy strategy_for(const config::deploy_program& line, const grid_survey& found);
 

@@ -19,7 +19,8 @@ constexpr const char* run_help =
     "The command waits until all copies pass their health check.\n"
     "To update the service, run the command again with different arguments. It replaces the copies one at a time, and "
     "rolls back at the first failure. Repeat all options, or use --keep so that the options you omit keep their "
-    "values. To return to an earlier version, use `muster app rollback`.";
+    "values. An update that would drop a deployed setting is refused, unless you give --replace. To return to an "
+    "earlier version, use `muster app rollback`.";
 
 constexpr const char* run_examples = R"({program} web --copies 3 --check /health -- ./web --port '{port}'
 
@@ -107,6 +108,9 @@ void add_update_options(verb_parser& verb, deploy_program& out) {
                 "Change only the options that you specify. All others keep their deployed values, including --dir and "
                 "the update strategy. --env and --tag add to the deployed variables and tags. If you specify a "
                 "program, it replaces the deployed program and all its arguments.");
+  verb.add_flag("--replace", out.replaces,
+                "Replace all deployed settings, so that the options you omit return to their defaults.")
+      ->excludes("--keep");
   verb.add_flag("--start-first", out.starts_first,
                 "During an update, start the new copies before stopping the old ones. Cannot be combined with --port.");
   verb.add_flag("--stop-first", out.stops_first,
@@ -155,9 +159,10 @@ void declare_run(verb_parser& verb, run_command& parsed) {
 result<run_command> parse_run(std::span<const std::string> arguments) {
   const auto separator = std::ranges::find(arguments, "--");
   const std::span own{arguments.begin(), separator};
-  const bool needs_no_program = separator == arguments.end() && std::ranges::any_of(own, [](const auto& word) {
-                                  return word.starts_with("--copies") || word == "--keep";
-                                });
+  const bool needs_no_program =
+      separator == arguments.end() &&
+      std::ranges::any_of(own, [](const auto& word) { return word.starts_with("--copies") || word == "--keep"; }) &&
+      !std::ranges::contains(own, "--replace");
   const bool has_program = arguments.end() - separator >= 2 && !separator[1].empty();
   auto parsed = parse_verb("muster run", declare_run, own);
   if (std::ranges::none_of(own, asks_for_help) && !has_program && !needs_no_program) {

@@ -20,6 +20,7 @@ struct deploy_program {
   int copies{1};
   bool has_copies{false};  ///< --copies was given
   bool keeps{false};       ///< --keep: omitted options keep their deployed values
+  bool replaces{false};    ///< --replace: omitted options return to their defaults
   int port{0};             ///< 0 lets each node choose a free port
   std::string check{};     ///< the health check: an HTTP path, `tcp`, `none`, or a value of `Muster.Check`
   std::string grace{};
