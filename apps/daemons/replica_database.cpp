@@ -67,19 +67,12 @@ result<void> handle_damage(const os::data_directory& directory, const config::re
 
 result<void> mark_if_copy(os::lmdb_store& store, const config::registry_settings& settings, event_log& log) {
   if (!store.is_copy() || settings.start.read_only) return {};
-  const bool has_arbiter = !settings.arbiter.kind.empty();
-  if (!has_arbiter) {
-    const auto is_master = os::starts_as_master(store, registry::to_replication_options(settings));
-    if (!is_master) return fail(is_master.error());
-    if (!*is_master) return {};
-  }
-  if (auto marked = os::mark_for_new_term(store); !marked) return marked;
+  if (auto marked = os::mark_for_new_term(store, registry::to_replication_options(settings)); !marked) return marked;
   log.write(event{severity::warning, "database_copied"}
                 .with("database", settings.database.path)
                 .with("message",
-                      fmt::format("the database is a copy, as made by cp or rsync, so {}: other replicas may "
-                                  "have changes that were made after the copy was taken",
-                                  has_arbiter ? "it does not count as in sync" : "this master begins a new term")));
+                      "the database is a copy, as made by cp or rsync, so other replicas may have later changes; a "
+                      "master on it begins a new term, and a slave counts as a copy until it follows a master"));
   return {};
 }
 

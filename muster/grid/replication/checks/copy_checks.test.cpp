@@ -63,6 +63,64 @@ TEST(a_restored_copy, steps_down_with_its_own_changes_and_the_master_reports_it_
   EXPECT_TRUE(grid.at("a").replica->open_conflicts(grid.now()).empty());
 }
 
+/// The machine "spare" has a copy of the slave's disk, and reaches no other machine. It is configured as a first
+/// server.
+struct grid_with_copied_slave : grid_with_backup {
+  grid_with_copied_slave() {
+    spare.keeps_role = true;
+    auto& disk = nodes()["spare"].disk.live_copy = at("b").disk.live_copy;
+    disk.meta = mark_restored(disk.meta.value(), spare).value();
+    for (const auto* other : {"a", "b"}) cut("spare", other);
+    start(spare);
+    run(5s);
+    EXPECT_TRUE(is("spare", phase::searching));
+  }
+  /// Returns whether the new term is that of a copy.
+  bool promote_spare() {
+    promote("spare", "spare");
+    EXPECT_TRUE(run_until([this] { return is("spare", phase::serving); }, 10s));
+    return at("spare").replica->history().terms.current().is_begun_by_copy();
+  }
+
+  options spare{defaults("spare", role::master)};
+};
+
+TEST(a_copied_slave, that_was_promoted_in_isolation_does_not_depose_the_master) {
+  grid_with_copied_slave grid;
+  EXPECT_TRUE(grid.promote_spare());
+  grid.change("spare", "own=1");
+  grid.meet();
+  EXPECT_TRUE(grid.is("a", phase::serving) && grid.is("b", phase::active) && !grid.is("spare", phase::serving));
+  EXPECT_FALSE(grid.at("a").machine->published.contains("own"));
+}
+
+TEST(a_copied_slave, is_still_a_copy_after_its_unused_term_was_removed) {
+  grid_with_copied_slave grid;
+  EXPECT_TRUE(grid.promote_spare());
+  grid.start_on("spare", cluster::defaults("renamed", role::slave));
+  grid.run(5s);
+  grid.spare.role = role::slave;
+  grid.start(grid.spare);
+  grid.run(5s);
+  EXPECT_TRUE(grid.promote_spare());
+}
+
+TEST(a_copied_slave, that_has_followed_the_master_is_no_copy_any_more) {
+  grid_with_copied_slave grid;
+  grid.meet();
+  grid.crash("a");
+  EXPECT_FALSE(grid.promote_spare());
+}
+
+TEST(a_copied_slave, can_replace_a_lost_master_for_the_other_slaves) {
+  grid_with_copied_slave grid;
+  grid.crash("a");
+  EXPECT_TRUE(grid.promote_spare());
+  grid.meet();
+  grid.change("spare", "three=3");
+  EXPECT_TRUE(grid.at("b").machine->published.contains("three"));
+}
+
 TEST(a_restored_copy, keeps_the_master_neither_from_restarting_nor_from_handing_over) {
   grid_with_backup grid;
   grid.start_copy_on("spare", /*is_restored=*/true);

@@ -99,7 +99,8 @@ claim_verdict check_sole_claim(const candidacy& slave, prng& random) {
   }
   const auto highest =
       std::max({next.term.number, slave.furthest.terms.current().number, slave.record ? slave.record->term.number : 0});
-  next.term = term::begun_by(start.force ? term_origin::decision : term_origin::promotion,
+  const auto unforced_origin = slave.meta.last_role ? term_origin::promotion : term_origin::copy;
+  next.term = term::begun_by(start.force ? term_origin::decision : unforced_origin,
                              std::max(highest + 1, verdict.new_term_number.value_or(0)), random);
   return claim{next, "an operator has promoted it, although the arbiter does not confirm that it is in sync"};
 }

@@ -108,6 +108,17 @@ TEST_F(a_candidate, that_was_master_adopts_an_arbiter_only_if_it_has_had_none) {
   EXPECT_EQ(verdict(), "3 b");
 }
 
+TEST_F(a_candidate, on_a_copy_that_is_promoted_with_an_empty_arbiter_begins_the_term_of_a_copy) {
+  record.reset();
+  const auto origin = [this](election_reason reason) {
+    return check_claim({self, meta, record, others, furthest, reason}, random).value().value().record.term.origin();
+  };
+  EXPECT_EQ(origin(election_reason::promotion), term_origin::copy);
+  EXPECT_EQ(origin(election_reason::forced), term_origin::decision);
+  meta.last_role = role::slave;
+  EXPECT_EQ(origin(election_reason::promotion), term_origin::promotion);
+}
+
 TEST_F(a_candidate, reads_a_record_with_later_lines_but_no_damaged_one) {
   record->holder.name = "a name with spaces";
   record->acknowledged = serial{4};

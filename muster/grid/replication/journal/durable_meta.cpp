@@ -90,9 +90,10 @@ result<durable_meta> decode_meta(byte_view input) {
   return out;
 }
 
-result<bytes> mark_restored(byte_view meta) {
+result<bytes> mark_restored(byte_view meta, const options& configured) {
   auto decoded = decode_meta(meta);
   if (!decoded) return fail(decoded.error());
+  if (configured.keeps_role && decoded->last_role == role::slave) decoded->appointed = {configured.name, role::slave};
   decoded->last_role.reset();
   decoded->disk = {};
   return encode(*decoded);

@@ -70,8 +70,10 @@ struct durable_meta {
 
 /// Returns `meta` without its `last_role`, for a database that was restored from a backup or copied. A master that
 /// starts with this database then begins a new term. The old term cannot continue, because other replicas may hold
-/// changes of that term that are newer than the backup, and the master would reuse their serials.
-[[nodiscard]] result<bytes> mark_restored(byte_view meta);
+/// changes of that term that are newer than the backup, and the master would reuse their serials. The mark ends when
+/// the replica follows a master. If the replica that is `configured` would start as a slave because of the
+/// `last_role`, it still does.
+[[nodiscard]] result<bytes> mark_restored(byte_view meta, const options& configured = {});
 
 /// The metadata of the empty database that replaces a corrupt one. `verified` is the corrupt database's metadata, or
 /// empty if it is unreadable.

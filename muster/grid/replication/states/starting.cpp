@@ -56,9 +56,11 @@ void starting::start_as_slave() {
   // yet stores no role. With an arbiter the role is undecided until the replica follows a master.
   if (new_meta_.history.has_database() && !shared_.options.has_arbiter) {
     new_meta_.disk = {};
-    if (new_meta_.last_role == role::master && new_meta_.previous_terms) {
+    if (new_meta_.last_role != role::slave && new_meta_.previous_terms) {
       // This replica began a term as master. `previous_terms` is kept only while a new term has had no change and no
       // slave. Remove this unused term. Otherwise the master of the earlier term would see a higher term and step down.
+      // If that term was all that marked the database as a copy, mark it again.
+      if (new_meta_.history.terms.current().is_begun_by_copy()) new_meta_.last_role.reset();
       new_meta_.history.terms = *std::move(new_meta_.previous_terms);
     }
     new_meta_.previous_terms.reset();

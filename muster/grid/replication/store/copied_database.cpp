@@ -24,23 +24,16 @@ class meta_reader final : public replication::load_visitor {
 
 }  // namespace
 
-result<void> mark_for_new_term(os::lmdb_store& store) {
+result<void> mark_for_new_term(os::lmdb_store& store, const replication::options& configured) {
   meta_reader reader;
   if (auto loaded = store.load(reader); !loaded) return loaded;
   if (reader.content().empty()) return {};
-  auto meta = replication::mark_restored(reader.content());
+  auto meta = replication::mark_restored(reader.content(), configured);
   if (!meta) return fail(std::move(meta).error());
   replication::commit commit;
   commit.meta = *std::move(meta);
   // From this commit on, the file counts as the original database: `store.is_copy()` is false.
   return store.commit_and_adopt(std::move(commit));
-}
-
-result<bool> starts_as_master(os::lmdb_store& store, const replication::options& configured) {
-  meta_reader reader;
-  if (auto loaded = store.load(reader); !loaded) return fail(std::move(loaded).error());
-  const auto meta = replication::decode_meta(reader.content()).value_or(replication::durable_meta{});
-  return role_at_start(configured, meta) == replication::role::master;
 }
 
 }  // namespace muster::os

@@ -9,8 +9,7 @@ namespace muster::os {
 /// Marks a restored or copied database, so that the next master that starts on it begins a new term (as in Raft). The
 /// original database may have received more changes after the copy was made, and other replicas may have them. In
 /// the old term, the master would reuse those changes' serial numbers.
-[[nodiscard]] result<void> mark_for_new_term(os::lmdb_store& store);
-
-[[nodiscard]] result<bool> starts_as_master(os::lmdb_store& store, const replication::options& configured);
+/// `configured` is passed to `replication::mark_restored`.
+[[nodiscard]] result<void> mark_for_new_term(os::lmdb_store& store, const replication::options& configured = {});
 
 }  // namespace muster::os
