@@ -115,7 +115,7 @@ void replica_links::receive(std::uint64_t peer, const trust::peer& origin, repli
     const auto& way = round->trails[machine];
     const auto verdict = judge_answer(round->question.from, answer->from, way, /*keeps_role=*/!run_.is_plain);
     if (verdict == replication::answer_verdict::stranger && !way.is_configured) {
-      for (const auto& known : way.recorded) service_->inbox().forget_replica(known);
+      for (const auto& known : way.recorded) service_->inbox().forget_address(known);
     }
     if (verdict == replication::answer_verdict::invited) {
       send(
@@ -138,6 +138,7 @@ void replica_links::discover(replication::discover request) {
                                complete(std::unique_ptr<const search>{ended}->question.round);
                              }};
   for (const auto& known : request.known_replicas) {
+    if (known.endpoints.empty()) continue;  // another grid has answered at its address
     const auto machine = machine_at(registry::decode_replica_report(known.endpoints).value().published.internal);
     round->trails[machine].recorded.push_back(known);
     ask_replica(round, machine);

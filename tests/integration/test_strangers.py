@@ -51,7 +51,7 @@ class StrangerTest(NodeTest):
         self.assertEqual(self.admin.getServerPid("real"), self.pid)
         self.assertEqual(self.grid.journal("strange"), [])
 
-    def test_a_stranger_keeps_no_replica_from_starting_and_is_forgotten(self):
+    def test_a_stranger_keeps_no_replica_from_starting_and_its_address_is_forgotten(self):
         slave = self.grid.add("slave1", **self.own_locator).start()
         self.replace_slave_by_stranger()
         for replica in (slave, self.master):

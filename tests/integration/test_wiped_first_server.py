@@ -90,6 +90,15 @@ class WipedFirstServerTest(BootstrappedGridTest):
     def test_a_server_of_another_name_gives_way_to_a_grid_that_lists_its_address(self):
         self.replace_by_another_name(self.first_server).wait_health({"n/web-1": "passing"})
 
+    def test_a_replica_whose_address_was_taken_does_not_count_as_forgotten_by_an_operator(self):
+        other = self.replace_by_another_name(self.slave)
+        self.first_server.wait_log("forgets that address")
+        states = {one["name"]: one["state"] for one in self.first_server.api().get("/replicas")}
+        self.assertEqual(states["b"], "missing")
+        self.first_server.servers = [other]
+        self.first_server.reload()
+        other.wait_health({"n/web-1": "passing"})
+
     def promote_slave_and_forget_first_server(self):
         self.wipe(self.first_server)
         self.wait_problems(self.slave, "no_master")

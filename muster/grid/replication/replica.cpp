@@ -377,6 +377,10 @@ void replica::forget_replica(const replica_info& known, instant now) {
   state_->shared.journal.forget_replica(known, now);
 }
 
+void replica::forget_address(const replica_info& known, instant now) {
+  state_->shared.journal.forget_address(known, now);
+}
+
 void replica::set_last_choices(std::set<std::string> names) { state_->shared.last_choices = std::move(names); }
 
 void replica::handle_endpoints(bytes endpoints, instant now) {

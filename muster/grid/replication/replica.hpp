@@ -105,8 +105,11 @@ class replica {
   /// Reports that a search lacks the addresses of a host name, whose first lookup is still pending. A replica that is
   /// about to create a grid, or to become master without a switchover or a failover, then repeats the search.
   void handle_slow_lookup(std::uint64_t round) noexcept;
-  /// Removes an entry of `known_replicas`, because the replica was retired or its address now belongs to another grid.
+  /// Removes an entry of `known_replicas`, because an operator has retired that replica.
   void forget_replica(const replica_info& known, instant now);
+  /// Clears the endpoints of an entry of `known_replicas`, because its address now belongs to another grid. The name
+  /// stays, so the replica counts as missing and not as retired.
+  void forget_address(const replica_info& known, instant now);
   /// Sets the replicas that should succeed the master only if no other can. This only orders the candidates of an
   /// automatic failover or switchover.
   void set_last_choices(std::set<std::string> names);

@@ -381,15 +381,15 @@ std::shared_ptr<Ice::ObjectPrx> replica_transport::discovery_round::apply_tls_re
   return secure;
 }
 
-// Forgets the recorded replicas at whose addresses another grid answers. A record is kept if the configuration names
-// its address too: without the record, the other grid's answer would prevent this replica's next start.
+// Forgets the recorded addresses at which another grid answers. A record is kept if the configuration names its
+// address too: without the record, the other grid's answer would prevent this replica's next start.
 void replica_transport::discovery_round::forget_strangers() {
   for (const auto& [key, database] : ledger_.strangers()) {
     const trail& way = ledger_.trail_of(key);
     const bool is_kept = way.is_configured || way.is_listed;
     if (!is_kept && ledger_.may_be_listed(key)) continue;  // a later search decides
     for (const auto& replica : way.recorded) {
-      if (!is_kept) transport_->service().inbox().forget_replica(replica);
+      if (!is_kept) transport_->service().inbox().forget_address(replica);
       log_once(
           passed_over(), fmt::format("replica '{}'", replica.name),
           fmt::format("a registry with the unrelated database {} now answers at that replica's address{}", database,

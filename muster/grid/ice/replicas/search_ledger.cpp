@@ -162,6 +162,7 @@ std::vector<replication::contact> search_ledger::contacts() const {
 }
 
 bool search_ledger::may_be_listed(const std::string& key) const {
+  if (!std::ranges::contains(locators_, std::optional{key}, &locator_entry::replica)) return true;
   const auto& advertised = replicas_.at(key).claims.advertised;
   return std::ranges::any_of(locators_, [&](const locator_entry& locator) {
     const auto& address = locator.address;

@@ -74,8 +74,9 @@ class search_ledger {
   [[nodiscard]] std::vector<replication::contact> contacts() const;
   /// The failed addresses, except those of replicas that have answered at another address.
   [[nodiscard]] std::vector<failure> failures() const;
-  /// Whether the replica advertises an address of the default locator that has not answered. A starting replica answers
-  /// at its internal endpoints first, so the search cannot tell yet whether the configuration leads to it.
+  /// Whether no client port of the replica has answered, or it advertises an address of the default locator that has
+  /// not. A starting replica answers at its internal endpoints first, so the search cannot tell yet whether the
+  /// configuration leads to it.
   [[nodiscard]] bool may_be_listed(const std::string& key) const;
   /// The replicas that turned out to belong to other grids: maps their internal endpoints to their database ids.
   [[nodiscard]] const std::map<std::string, uuid>& strangers() const noexcept { return strangers_; }

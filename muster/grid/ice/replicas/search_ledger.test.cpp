@@ -125,14 +125,23 @@ TEST(a_starting_replica, is_not_taken_for_unlisted_while_its_client_port_is_stil
   search.handle_locator_failure(search.list("10.0.0.1"), {"10.0.0.1:4061", "connection refused"});
   search.answer(search.list("10.0.0.2"), "b", {"10.0.0.2"});
   const auto may_be_listed = [&](const std::string& key, const std::string& host, int port) {
-    (void)search.add_replica(key, {});
-    search.handle_advertised(key, host, port);
+    search.answer(search.add_locator({key, "", key, port}, /*is_configured=*/false, {}).value(), key, {host}, port);
     return search.may_be_listed(key);
   };
   EXPECT_TRUE(may_be_listed("before it has a port", "10.0.0.1", 0));
   EXPECT_TRUE(may_be_listed("just after it has opened the port", "10.0.0.1", 4061));
   EXPECT_FALSE(may_be_listed("at another port", "10.0.0.1", 5061));
   EXPECT_FALSE(may_be_listed("beside one that has answered", "10.0.0.2", 0));
+}
+
+TEST(a_starting_replica, is_not_taken_for_unlisted_if_it_is_listed_under_an_address_that_it_does_not_advertise) {
+  test_search search;
+  const auto listed = search.list("192.168.0.1");
+  (void)search.add_replica("z", {});
+  search.handle_advertised("z", "10.0.0.1", 4061);
+  EXPECT_TRUE(search.may_be_listed("z"));
+  search.handle_locator_answer(listed, "z");
+  EXPECT_FALSE(search.may_be_listed("z"));
 }
 
 }  // namespace

@@ -39,9 +39,9 @@ class replication_inbox {
     strand_.post([this, round] { driver_.replica().handle_discovery_complete(round, strand_.now()); });
   }
 
-  /// Forgets a known replica, because a replica of another database has answered at its address.
-  void forget_replica(replication::replica_info replica) {
-    strand_.post([this, replica = std::move(replica)] { driver_.replica().forget_replica(replica, strand_.now()); });
+  /// Forgets the address of a known replica, because a replica of another database has answered there.
+  void forget_address(replication::replica_info replica) {
+    strand_.post([this, replica = std::move(replica)] { driver_.replica().forget_address(replica, strand_.now()); });
   }
 
  private:

@@ -197,5 +197,16 @@ TEST_F(an_old_master, does_not_store_a_replica_that_it_has_forgotten_during_its_
   EXPECT_EQ(std::ranges::count(stored.known_replicas, "c", &replica_info::name), 0);
 }
 
+TEST_F(an_old_master, still_remembers_a_replica_whose_address_another_grid_has_taken) {
+  crash("c");
+  boot("a", "Master");
+  const auto known = old().known_replicas();
+  for (const auto& replica : known) {
+    old().forget_address(replica.name == "c" ? replica : replica_info{replica.name, text("a former address")}, now());
+  }
+  for (const auto& replica : old().known_replicas()) EXPECT_EQ(replica.endpoints.empty(), replica.name == "c");
+  EXPECT_EQ(old().known_replicas().size(), known.size());
+}
+
 }  // namespace
 }  // namespace muster::replication::testing

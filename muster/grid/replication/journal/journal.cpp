@@ -44,6 +44,10 @@ void journal::forget_replica(const replica_info& replica, instant now) {
   if (std::erase(meta_.known_replicas, replica) != 0) mark_dirty(now);
 }
 
+void journal::forget_address(const replica_info& replica, instant now) {
+  if (std::ranges::contains(meta_.known_replicas, replica)) remember_replica({replica.name, /*endpoints=*/{}}, now);
+}
+
 void journal::mark_term_followed(instant now) {
   // Make the current term permanent, because a slave now depends on it. While `previous_terms` is set, a restart as a
   // slave would remove the term from the history.

@@ -46,6 +46,8 @@ class journal {
   /// next step.
   void remember_replica(const replica_info& replica, instant now);
   void forget_replica(const replica_info& replica, instant now);
+  /// Clears the endpoints of a known replica, unless they have changed meanwhile.
+  void forget_address(const replica_info& replica, instant now);
   /// Records that a slave follows this master in its present term. A master that restarts as a slave removes its
   /// term from its history if the term had no change and no slave (see `durable_meta::previous_terms`). After this
   /// call, the term stays.
