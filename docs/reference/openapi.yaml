@@ -325,6 +325,7 @@ paths:
         - $ref: "#/components/parameters/if-tag"
         - $ref: "#/components/parameters/rollout"
         - $ref: "#/components/parameters/strategy"
+        - $ref: "#/components/parameters/allow-data-loss"
       requestBody: {$ref: "#/components/requestBodies/Application"}
       responses: {"200": {$ref: "#/components/responses/Change"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/applications/{name}:
@@ -440,6 +441,7 @@ paths:
         - $ref: "#/components/parameters/if-tag"
         - $ref: "#/components/parameters/rollout"
         - $ref: "#/components/parameters/strategy"
+        - $ref: "#/components/parameters/allow-data-loss"
       requestBody: {required: true, content: {text/plain: {schema: {type: string, contentEncoding: base64}}}}
       responses: {"200": {$ref: "#/components/responses/Applied"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/changes/check:
@@ -638,6 +640,10 @@ components:
     stable:
       {name: stable, in: query, schema: {type: string},
        description: "How long each server must keep passing, up to 24h"}
+    allow-data-loss:
+      {name: allow-data-loss, in: query, schema: {type: boolean},
+       description: "Let /applications/sync remove or rename servers and IceBox services, or move servers to other
+         nodes. /changes does not need it, because the commands check such changes themselves"}
     allow-down:
       {name: allow-down, in: query, schema: {type: boolean},
        description: "Go on without the servers whose nodes are down, and restart even the last instance of a service"}
@@ -1087,6 +1093,7 @@ components:
         hides: {type: [string, "null"], description: The warning that the deployment hides registered instances}
         outcome: {type: string}
         servers: {$ref: "#/components/schemas/ServerChanges"}
+        deletes_data_of: {type: array, items: {type: string}}
         changes: {type: array, items: {$ref: "#/components/schemas/ValueChange"}}
     ServerChanges:
       type: object

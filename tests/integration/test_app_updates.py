@@ -125,7 +125,7 @@ class AppUpdateTest(NodeTest):
         self.assertNotIn("warning", self.app("sync"))
         self.write(node="nodel")
         for verb in ("diff", "sync", "sync"):
-            result = run(MUSTER, "app", verb, self.file, "--locator", self.grid.locator)
+            result = run(MUSTER, "app", verb, self.file, "--allow-data-loss", "--locator", self.grid.locator)
             self.assertEqual(result.returncode, 0)
             self.assertIn("has not seen a node 'nodel'", result.stderr)
 

@@ -30,7 +30,7 @@ class AgentTest(RunTest):
         self.assertIn("correct or omit", self.agent.api(self.agent.token).post("/applications/sync", body, status=400))
         self.assertEqual(list(self.servers("id")), ["store"])
         (self.folder / "b.xml").write_text('<icegrid><application name="b"><target name="b"/></application></icegrid>')
-        self.muster("app", "sync", "shop.xml", "b.xml", "b")
+        self.muster("app", "sync", "shop.xml", "b.xml", "b", "--allow-data-loss")
         self.assertEqual(self.servers("id"), {})
 
     def test_no_command_retries_a_removed_token(self):

@@ -310,6 +310,20 @@ class ConsoleTest(ServiceTest):
         self.page.wait_text("is deployed as")
         self.assertEqual(self.ask("a.Hello", property_name="Volume"), "11")
 
+    def test_a_deployment_does_not_remove_a_server_until_the_loss_of_its_data_is_confirmed(self):
+        self.start_as_admin()
+        self.deploy(server("a"), server("store"))
+        self.open("deploy")
+        file = self.grid.scratch / "app.xml"
+        file.write_text(XML)
+        self.page.one("[type=file]").send_keys(str(file))
+        self.assertIn("Lose the data of server 'store'", self.page.confirm("Deploy"))
+        self.assertEqual(sorted(self.admin.getAllServerIds()), ["a", "store"])
+        self.page.one("dialog[open] [name=loss]:invalid").click()
+        self.page.click("Deploy", "dialog")
+        self.page.wait_text("is deployed as")
+        self.assertEqual(self.admin.getAllServerIds(), ["a"])
+
     def test_the_overview_is_not_silent_about_a_running_rollout(self):
         self.start_replicas()
         self.start_node()

@@ -88,7 +88,8 @@ class LastInstanceTest(RunTest):
             xml = self.server_xml(PLAIN).replace("web-1", server)
             (self.folder / "app.xml").write_text(
                 f'<icegrid><application name="app"><node name="{node}">{xml}</node></application></icegrid>')
-            return self.muster("app", "sync", "app.xml", "--rolling", "--allow-down", status=status)
+            return self.muster("app", "sync", "app.xml", "--rolling", "--allow-down", "--allow-data-loss",
+                               status=status)
         self.muster("remove", "web")
         deploy("b", "first", status=0)
         pids = self.servers("pid")

@@ -123,10 +123,11 @@ class RollingTest(OperatorTest):
         self.update(self.file("1", activation="manual"))
         self.muster("servers", "start", "*")
         pid = self.admin.getServerPid("c")
-        self.assertIn("exit code 4", self.update(self.file("2", "abd", b={"Test.ExitCode": 4}), *ROLLING, status=1))
+        options = (*ROLLING, "--allow-data-loss")
+        self.assertIn("exit code 4", self.update(self.file("2", "abd", b={"Test.ExitCode": 4}), *options, status=1))
         self.assertEqual((self.versions(), self.admin.getServerPid("c")), (dict.fromkeys("abc", "1"), pid))
         self.assertTrue(self.node.server_directory("d").exists())
-        self.update(self.file("2", "ab"), *ROLLING)
+        self.update(self.file("2", "ab"), *options)
         self.assertEqual(self.versions(), dict.fromkeys("ab", "2"))
         self.assertFalse(self.node.server_directory("c").exists())
 

@@ -116,7 +116,7 @@ class Release010Test(EachRelease, OperatorTest):
         file.write_text(XML)
         self.wait_state("a", State.Inactive)
         self.muster("services", "register", "web", "--port", "80")
-        self.muster("app", "sync", file, "loud", "--rolling")
+        self.muster("app", "sync", file, "loud", "--rolling", "--allow-data-loss")
         self.assertEqual(self.ask("a.Hello", property_name="Volume"), "11")
         restore(self.grid, self.release, "slave1").start()
         objects.wait_active_slaves(self.master, 1)

@@ -68,7 +68,7 @@ void add_rollback_options(verb_parser& verb, app_command_line& line) {
                    "A version number from `muster app history`. Default: the previous version.")
       ->required(false);
   verb.add_flag("--dry-run", line.is_dry_run, "Show what would change, without changing anything.");
-  verb.add_flag("--force", line.is_forced, "Roll back even if this removes a server, which deletes the server's data.");
+  verb.add_flag("--force", line.is_forced, "Roll back even if this removes or moves a server, which loses its data.");
   verb.add_flag("--start-first", line.starts_first,
                 "Start the copies of the earlier version before stopping the current copies. Default: the "
                 "application's update strategy.");
@@ -99,6 +99,9 @@ void add_change_options(verb_parser& verb, app_verb which, app_command_line& lin
                   "Also restart every server whose properties have changed since it started, even if an earlier update "
                   "has already delivered the new values.")
         ->excludes(refusal);
+    verb.add_flag("--allow-data-loss", line.allows_data_loss,
+                  "Allow the change to remove or rename servers and IceBox services, or to move servers to other "
+                  "nodes. They lose their data.");
   }
   if (is_update || which == app_verb::add) {
     verb.add_flag("--wait", line.waits, "Wait until the affected servers are active and pass their health checks.");

@@ -50,7 +50,8 @@ struct app_command_line {
   std::string delay{};      ///< --delay: how long a server runs after it leaves discovery; empty for the default
   std::string stable_time{};
   bool allows_down_nodes{};
-  std::string version{};  ///< the version to roll back to; empty for the previous version
+  bool allows_data_loss{};  ///< --allow-data-loss: an update may remove, rename or move servers
+  std::string version{};    ///< the version to roll back to; empty for the previous version
   bool starts_first{};
   bool stops_first{};
   /// The `--Name=Value` arguments in order, followed by the properties that options such as `--locator` set.

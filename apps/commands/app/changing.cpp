@@ -142,6 +142,18 @@ void check_targets(const config::app_command_line& line, const std::vector<plann
   }
 }
 
+/// Refuses changes by which servers would lose their data. The command checks this itself, so that it also protects
+/// the servers of IceGrid's registry, and those of a master that does not know the rule.
+void check_data_loss(const config::app_command_line& line, const std::vector<planned_change>& changes, report& out) {
+  for (const planned_change& change : changes) {
+    if (!change.after || line.allows_data_loss) continue;
+    const auto lost = api::lost_data(change.before, *change.after->application, change.after->expanded);
+    const auto harmless = api::check_no_data_lost(lost, "--allow-data-loss");
+    if (harmless) continue;
+    line.is_dry_run ? out.warn(harmless.error().message) : report_refusal(change, harmless.error(), out);
+  }
+}
+
 /// Advises a retry if the master cannot confirm that its data is current. The errors reported so far may then be caused
 /// by an unacknowledged change, such as an earlier attempt at the same command.
 void report_if_unconfirmed(const grid_connection& grid, report& out) {
@@ -327,6 +339,7 @@ void change_applications(const config::app_command_line& line, report& out) {
   check_on_copy(line, *changes, *stored, grid, out);
   if (!out.has_errors()) check_targets(line, *changes, out);
   if (!out.has_errors() && !line.rolls) check_rollouts(line, *changes, grid, out);
+  if (!out.has_errors()) check_data_loss(line, *changes, out);
   if (out.has_errors() && !line.is_dry_run) report_if_unconfirmed(grid, out);
   if (out.has_errors()) return;
   warn_of_unseen_nodes(files, grid, out);

@@ -110,7 +110,7 @@ void roll_back(const config::app_command_line& line, report& out) {
   if (!answer) return out.add_error(answer.error());
   auto& change = *answer;
   if (line.is_dry_run && !line.is_forced && !change.at("deletes_data_of").as_array().empty()) {
-    out.warn("this rollback removes servers or IceBox services and deletes their data, so it needs --force");
+    out.warn("servers or IceBox services lose their data by this rollback, so it needs --force");
   }
   change.as_object()["dry_run"] = line.is_dry_run;
   out.add(change.as_object(), rollback_text(change, line.is_dry_run));

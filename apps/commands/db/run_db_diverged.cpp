@@ -115,10 +115,11 @@ class erasure_check {
     // Let a change that fails on the local copy pass, so that the master accepts or rejects it.
     if (!catalog::apply(next, change, ++last_serial_, unused_rows)) return {};
     if (const auto erased = replaces_descriptor(change) ? find_erased(next) : names{}; !erased.empty()) {
-      return fail(errc::conflict,
-                  "this change would remove '{}' with its data; merge the change into the current descriptor and "
-                  "deploy that, or use --force",
-                  fmt::join(erased, "', '"));
+      return fail(
+          errc::conflict,
+          "this change would remove '{}' with its data from its node; merge the change into the current descriptor and "
+          "deploy that, or use --force",
+          fmt::join(erased, "', '"));
     }
     rehearsed_ = std::move(next);
     return {};
@@ -130,6 +131,11 @@ class erasure_check {
   [[nodiscard]] names find_erased(const catalog::state& next) const {
     names out;
     for (const auto& server : deployed_.servers()) {
+      const auto is_elsewhere = [&](const catalog::state& state) {
+        const auto* found = state.find_server(server.entry.id);
+        return found != nullptr && found->entry.node != server.entry.node;
+      };
+      if (is_elsewhere(next) && !is_elsewhere(rehearsed_)) out.push_back(server.entry.id);
       for (const auto& removed : deployment::removals_of(server.entry, next)) {
         if (!deployment::is_deployed(removed, rehearsed_)) continue;
         out.push_back(server.entry.id + (removed.service.empty() ? "" : "/" + removed.service));

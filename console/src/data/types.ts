@@ -129,6 +129,8 @@ export interface Change {
   warnings: string[];
   outcome: string;
   servers: Record<"added" | "removed" | "changed" | "restarted", string[]>;
+  /** A replica of 0.9.0 sends it only for a rollback. */
+  deletes_data_of?: string[];
   changes: { path: string[]; before: unknown; after: unknown }[];
 }
 
@@ -140,7 +142,6 @@ export interface Version {
 }
 export interface Rollback extends Omit<Change, "warnings"> {
   tag: string;
-  deletes_data_of: string[];
 }
 
 export interface Service {

@@ -141,7 +141,7 @@ export function ApplicationPage({ name }: { name: string }): ReactElement {
         verb="Remove"
         subject={name}
         look="danger"
-        warning={`This stops ${count(application.servers, "server")} and deletes the servers’ data on the nodes. It cannot be undone.`}
+        warning={`This stops ${count(application.servers, "server")} and removes their data. By default, the nodes keep that data for seven days.`}
         run={removeIt}
       />
       <DeployLink />

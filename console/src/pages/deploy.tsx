@@ -42,17 +42,23 @@ function useReview(body: string): Review | undefined {
   return review?.body === body ? review : undefined;
 }
 
-function DeployAction({ change: { name, servers, outcome }, body }: { change: Change; body: string }): ReactElement {
-  const removal =
-    servers.removed.length > 0 ? ` It removes ${count(servers.removed.length, "server")}, with their data.` : "";
+function DeployAction({ change, body }: { change: Change; body: string }): ReactElement {
+  const { name, servers, outcome, deletes_data_of: lost = [] } = change;
+  const removal = servers.removed.length > 0 ? ` It removes ${count(servers.removed.length, "server")}.` : "";
   return (
     <Action
       verb="Deploy"
       subject={name}
-      look="primary"
+      look={lost.length > 0 ? "danger" : "primary"}
       warning={`This adds ${count(servers.added.length, "server")} and changes ${servers.changed.length + servers.restarted.length}.${removal}`}
-      run={({ policy = "" }) => post(`applications/sync?${policy}`, body)}
+      run={({ policy = "", loss }) => post(`applications/sync?${[policy, loss].filter(Boolean).join("&")}`, body)}
     >
+      {lost.length > 0 && (
+        <label className="row">
+          <input type="checkbox" name="loss" value="allow-data-loss=true" required />
+          Lose the data of {lost.join(", ")}
+        </label>
+      )}
       {outcome === "updated" && (
         <label>
           Changed servers that run

@@ -74,6 +74,13 @@ std::set<std::string> owners_of_data(const contents& expanded) {
 std::vector<std::string> deleted_data(const contents& before, const contents& after) {
   std::vector<std::string> out;
   std::ranges::set_difference(owners_of_data(before), owners_of_data(after), std::back_inserter(out));
+  std::map<std::string_view, std::string_view> nodes_after;
+  for (const auto& server : after.servers) nodes_after[server.id] = server.node;
+  for (const auto& server : before.servers) {
+    const auto next = nodes_after.find(server.id);
+    if (next == nodes_after.end() || next->second == server.node) continue;
+    out.push_back(fmt::format("server '{}' (it leaves node '{}')", server.id, server.node));
+  }
   return out;
 }
 

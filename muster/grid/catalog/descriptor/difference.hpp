@@ -20,7 +20,8 @@ struct difference {
 
 [[nodiscard]] difference difference_of(const contents& before, const contents& after);
 
-/// The servers and services whose data directories the change deletes, such as "server 'a'" and "service 'b' of 'c'".
+/// The servers and services that lose their data by the change, such as "server 'a'" and "service 'b' of 'c'". A server
+/// that moves to another node is among them, because it starts there with empty directories.
 [[nodiscard]] std::vector<std::string> deleted_data(const contents& before, const contents& after);
 
 }  // namespace muster::descriptor

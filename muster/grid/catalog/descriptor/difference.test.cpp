@@ -32,5 +32,17 @@ TEST(difference, restarts_a_server_if_its_node_its_endpoints_or_a_service_entry_
             (std::vector<std::string>{"app-7", "app-box", "app-server1"}));
 }
 
+TEST(deleted_data, names_a_server_that_is_renamed_or_moves_to_another_node) {
+  auto application = sample::rich_application("app");
+  const auto before = expand_application(application);
+  application.nodes["node1"].servers[1]->pwd = "/";
+  EXPECT_TRUE(deleted_data(before, expand_application(application)).empty());
+  std::swap(application.nodes["node2"], application.nodes["node3"]);
+  EXPECT_EQ(deleted_data(before, expand_application(application)),
+            std::vector<std::string>{"server 'app-7' (it leaves node 'node2')"});
+  application.nodes["node3"].serverInstances[0].parameterValues["index"] = "8";
+  EXPECT_EQ(deleted_data(before, expand_application(application)), std::vector<std::string>{"server 'app-7'"});
+}
+
 }  // namespace
 }  // namespace muster::descriptor

@@ -2,6 +2,7 @@
 
 #include <IceGrid/AdminTypes.h>
 
+#include "muster/grid/catalog/descriptor/copies.hpp"
 #include "muster/grid/catalog/descriptor/marshal.hpp"
 #include "muster/grid/front_end/api/application_json.hpp"
 #include "muster/grid/registry/state/admin_result.hpp"
@@ -32,6 +33,19 @@ result<void> check_unknown_targets(const std::vector<std::string>& targets, cons
   return fail(errc::invalid_argument,
               "the target '{}' is unknown, and this change would delete the data of {}; correct or omit the target",
               targets.front(), registry::join_truncated(lost, ", "));
+}
+
+std::vector<std::string> lost_data(const catalog::application* before, const IceGrid::ApplicationDescriptor& after,
+                                   const descriptor::contents& expanded) {
+  if (before == nullptr) return {};
+  if (descriptor::has_copies(before->info->descriptor) && descriptor::has_copies(after)) return {};
+  return descriptor::deleted_data(*before->owned, expanded);
+}
+
+result<void> check_no_data_lost(const std::vector<std::string>& lost, std::string_view option) {
+  if (lost.empty()) return {};
+  return fail(errc::conflict, "this change would lose the data of {}; add {} if you intend that",
+              registry::join_truncated(lost, ", "), option);
 }
 
 void adopt_defaults_of_ice_38(const IceGrid::ApplicationDescriptor& from_file, descriptor::contents& expanded,

@@ -15,6 +15,15 @@ namespace muster::api {
 [[nodiscard]] result<void> check_unknown_targets(const std::vector<std::string>& targets,
                                                  const catalog::application* before, const descriptor::contents& after);
 
+/// The servers and IceBox services that lose their data if `after`, with the contents `expanded`, replaces `before`.
+/// The copies of a `muster run` program never count, because they are interchangeable: an update scales them, moves
+/// them, or replaces them under their alternate ids (`web-1b` for `web-1`).
+[[nodiscard]] std::vector<std::string> lost_data(const catalog::application* before,
+                                                 const IceGrid::ApplicationDescriptor& after,
+                                                 const descriptor::contents& expanded);
+/// Fails with `conflict` unless `lost`, a result of `lost_data`, is empty. The message names `option` as the remedy.
+[[nodiscard]] result<void> check_no_data_lost(const std::vector<std::string>& lost, std::string_view option);
+
 /// Avoids a false difference from an application that Ice 3.8's tools have deployed. They store
 /// `application-distrib="false"` for every server, while the XML default is true. If the application has no
 /// distribution, the attribute has no effect, so this function copies the stored value into `from_file`.

@@ -158,7 +158,10 @@ json::object summarise_change(const catalog::application* before, const IceGrid:
                               const descriptor::contents& expanded) {
   const descriptor::contents empty;
   const auto servers = descriptor::difference_of(before != nullptr ? *before->owned : empty, expanded);
-  return {{"name", text(after.name)}, {"outcome", outcome_of(before, &after)}, {"servers", servers_json(servers)}};
+  return {{"name", text(after.name)},
+          {"outcome", outcome_of(before, &after)},
+          {"servers", servers_json(servers)},
+          {"deletes_data_of", texts_json(lost_data(before, after, expanded))}};
 }
 
 json::array applications_of(const call& asked) {
@@ -217,11 +220,15 @@ void diff_application(const call& asked) {
 }
 
 void sync_application(const call& asked) {
-  auto policy = policy_of(asked);
+  const auto allows_loss = asked.flag("allow-data-loss");
+  auto policy = allows_loss ? policy_of(asked) : fail(allows_loss.error());
   const auto valid = policy ? read_valid_application(asked) : fail(policy.error());
   if (!valid) return asked.refuse(valid.error());
   const auto intended = check_unknown_targets(valid->unknown_targets, valid->stored, valid->expanded);
   if (!intended) return asked.refuse(intended.error());
+  const auto harmless =
+      check_no_data_lost(lost_data(valid->stored, *valid->wanted, valid->expanded), "allow-data-loss=true");
+  if (!harmless && !*allows_loss) return asked.refuse(harmless.error());
   const auto answer = [asked, summary = summarise_sync(*valid)](const registry::admin_result<void>& outcome) {
     outcome ? asked.answer(summary) : asked.refuse(outcome.error().cause);
   };

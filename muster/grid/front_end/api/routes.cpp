@@ -18,8 +18,9 @@ struct route {
   std::array<std::string_view, 11> parameters{};
 };
 
-constexpr decltype(route::parameters) sync_parameters{"restart", "wait",       "rolling", "delay",   "force",
-                                                      "stable",  "allow-down", "if-tag",  "rollout", "strategy"};
+constexpr decltype(route::parameters) sync_parameters{"restart", "wait",     "rolling",        "delay",
+                                                      "force",   "stable",   "allow-down",     "if-tag",
+                                                      "rollout", "strategy", "allow-data-loss"};
 
 constexpr route_needs for_readers{right::read};
 constexpr route_needs for_admins{right::admin};

@@ -32,18 +32,10 @@ struct rollback {
   IceGrid::ApplicationDescriptor wanted;
   descriptor::contents expanded{descriptor::expand_application(wanted)};
 
-  [[nodiscard]] std::vector<std::string> deleted_data() const {
-    // A rollback of a `muster run` program does not count as deleting data: each copy of the program stays, or is
-    // replaced under its alternate id (`web-1b` for `web-1`).
-    if (descriptor::has_copies(stored->info->descriptor) && descriptor::has_copies(wanted)) return {};
-    return descriptor::deleted_data(*stored->owned, expanded);
-  }
-
   [[nodiscard]] json::object summary() const {
     auto out = summarise_change(stored, wanted, expanded);
     out["version"] = version;
     out["tag"] = registry::tag_of(stored);
-    out["deletes_data_of"] = texts_json(deleted_data());
     return out;
   }
 };
@@ -101,12 +93,8 @@ void roll_back(const call& asked) {
   auto policy = is_forced ? rolling_policy_of(asked) : fail(is_forced.error());
   const auto planned = policy ? plan_rollback(asked) : fail(policy.error());
   if (!planned) return asked.refuse(planned.error());
-  if (const auto lost = planned->deleted_data(); !lost.empty() && !*is_forced) {
-    return asked.refuse(
-        {errc::conflict,
-         fmt::format("rolling back to version {} deletes the data of {}; add --force to roll back anyway",
-                     planned->version, registry::join_truncated(lost, ", "))});
-  }
+  const auto harmless = check_no_data_lost(lost_data(planned->stored, planned->wanted, planned->expanded), "--force");
+  if (!harmless && !*is_forced) return asked.refuse(harmless.error());
   // Keep the application's stored update strategy, because the request's parameters apply only to this rollback.
   const auto& strategy = policy->strategy.emplace(catalog::strategy_of(*planned->stored));
   if (!asked.target.parameters.contains("delay")) policy->rolling_delay = strategy.delay;
