@@ -81,12 +81,13 @@ result<void> node_driver::open() {
       {settings_.data_directory, settings_.output_directory, settings_.allows_root, settings_.output_bytes_max,
        /*copier_program=*/"/proc/self/exe", settings_.programs.environment_folder,
        settings_.agent ? settings_.agent->output_kept_time : std::chrono::seconds{},
-       settings_.agent ? local_url_of(*settings_.agent) : ""},
+       settings_.agent ? local_url_of(*settings_.agent) : "", settings_.data_kept_time},
       {.done = input_callback(&grid_node::node::handle_action_done),
        .ended = input_callback(&grid_node::node::handle_process_ended),
        .replaced = input_callback(&grid_node::node::handle_process_replaced),
        .trash_failed = on_trash_failed,
-       .output_lost = on_output_lost});
+       .output_lost = on_output_lost,
+       .removed_data_changed = std::bind_front(&event_log::write, &log_)});
   if (!host) return fail(std::move(host).error());
   host_ = *std::move(host);
   return recall();
@@ -188,6 +189,7 @@ void node_driver::start(const Ice::CommunicatorPtr& communicator,
 void node_driver::keep_measuring() {
   constexpr std::chrono::seconds usage_interval{5};
   strand_.at(strand_.now() + usage_interval, [this] { keep_measuring(); });
+  host_->delete_old_data();
   node_protocol::usage_report wanted;
   for (const auto& status : core_->statuses()) {
     if (status.pid != 0) wanted.servers[status.id].pid = status.pid;

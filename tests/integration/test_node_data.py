@@ -1,4 +1,4 @@
-"""The directories of servers. A node deletes data only when an administrator has removed its server or service."""
+"""The directories of servers. A node takes data away only when an administrator has removed its server or service."""
 
 import os
 import shutil
@@ -103,6 +103,8 @@ class DataTest(NodeTest):
         self.assertTrue((self.grid.scratch / "outside").exists())
 
     def test_data_that_cannot_be_deleted_is_logged(self) -> None:
+        self.node.stop()
+        self.node.start(Muster__Node__KeepRemovedData=0)
         self.node.server_directory("a").joinpath(*["d"] * 300).mkdir(parents=True)  # too deep for the node to delete
         self.admin.removeApplication("app")
         self.node.wait_log("trash_not_emptied")

@@ -39,6 +39,7 @@ result<node_settings> read_node_values(const property_map& properties) {
   out.runs_programs = reader.boolean("Muster.Node.RunsPrograms");
   out.starts_without_replica = reader.boolean("Muster.Node.StartsWithoutReplica");
   out.output_bytes_max = reader.number_as<std::uint64_t>("Muster.Node.OutputSizeMax") << 20U;
+  out.data_kept_time = reader.seconds("Muster.Node.KeepRemovedData");
   out.programs = {reader.text("Muster.Node.DefaultUser"), reader.text("Muster.Node.EnvironmentFolder")};
   out.locator = read_locator(properties);
   out.instance_name = instance_name_of(reader.text("IceGrid.InstanceName"), out.locator);

@@ -59,7 +59,8 @@ struct node_settings {
   std::optional<agent_settings> agent{};
   bool runs_programs{true};
   bool starts_without_replica{false};
-  std::uint64_t output_bytes_max{};  ///< the size limit for each file in `output_directory`; 0 means no limit
+  std::uint64_t output_bytes_max{};       ///< the size limit for each file in `output_directory`; 0 means no limit
+  std::chrono::seconds data_kept_time{};  ///< how long the data of removed servers is kept; 0 means not at all
   program_rights programs{};
   std::optional<host_and_port> local_locator{};
 

@@ -382,6 +382,10 @@ constexpr auto node_rows = std::to_array<property_spec>({
      "With 1 the node stores the plans of the servers that always run, and starts these if it reaches no replica "
      "within 5 s. With a local locator it also keeps those that start on demand. `muster agent` sets it.",
      ""},
+    {"Muster.Node.KeepRemovedData", seconds, "604800", 0, int_max, supported,
+     "How long the node keeps the [data of a removed server](programs.md#the-data-of-servers). With 0 it deletes that "
+     "data at once.",
+     ""},
     {"IceGrid.Node.Output", path, "", 0, 0, supported,
      "Directory for the files <server>.out and <server>.err. It is created if it is missing and its parent exists. A "
      "server's own Ice.StdOut or Ice.StdErr takes precedence. If unset, servers write to the node's standard output "

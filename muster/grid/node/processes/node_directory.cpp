@@ -2,10 +2,12 @@
 
 #include <fcntl.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdio>
 
 #include "muster/base/codec.hpp"
 #include "muster/grid/node/processes/process_list.hpp"
@@ -62,6 +64,21 @@ result<void> check_no_icegridnode(const directory& servers) {
   return {};
 }
 
+/// Opens a private directory into which the directories of servers can be moved.
+result<directory> open_within_reach(const directory& servers, const directory& state, const char* name) {
+  // rename(2) compares the mounts before it looks at the names, and always refuses the name ".". Subvolumes of one
+  // mount differ only in their device.
+  const bool is_other_mount = ::renameat(servers.fd(), ".", state.fd(), ".") != 0 && errno == EXDEV;
+  const auto device_of = [](const directory& folder) {
+    struct stat status{};
+    return ::fstat(folder.fd(), &status) == 0 ? status.st_dev : 0;
+  };
+  const bool is_apart = is_other_mount || device_of(servers) != device_of(state);
+  const auto parent = directory::open_or_make(is_apart ? servers.path_of(node_directory::reserved_id) : state.path(),
+                                              directory::private_mode);
+  return parent ? directory::open_or_make(parent->path_of(name), directory::private_mode) : fail(parent.error());
+}
+
 /// Reads a state file. A file in the old format (without header and checksum) is rewritten in the new format now,
 /// because the next regular write may be years away. If the rewrite fails, the next start tries again.
 template <typename Decode>
@@ -84,15 +101,17 @@ result<node_directory> node_directory::open(const std::filesystem::path& locatio
   if (!lock_file) return fail(lock_file.error());
 
   auto servers_dir = directory::open_or_make(top->path_of("servers"));
+  if (!servers_dir) return fail(servers_dir.error());
   // The descriptor variable ${application.distrib} expands to a path in this directory.
   auto distrib_dir = directory::open_or_make(top->path_of("distrib"));
   auto disabled_dir = state_dir->open_or_make_child("disabled", /*owner=*/std::nullopt);
   auto processes_dir = state_dir->open_or_make_child("processes", /*owner=*/std::nullopt);
-  auto trash_dir = state_dir->open_or_make_child("trash", /*owner=*/std::nullopt);
+  auto trash_dir = open_within_reach(*servers_dir, *state_dir, "trash");
+  auto removed_dir = open_within_reach(*servers_dir, *state_dir, "removed");
   auto adoption_dir = state_dir->open_or_make_child("adoption", /*owner=*/std::nullopt);
   auto starts_dir = state_dir->open_or_make_child("starts", /*owner=*/std::nullopt);
   for (const auto* opened :
-       {&servers_dir, &distrib_dir, &disabled_dir, &processes_dir, &trash_dir, &adoption_dir, &starts_dir}) {
+       {&distrib_dir, &disabled_dir, &processes_dir, &trash_dir, &removed_dir, &adoption_dir, &starts_dir}) {
     if (!*opened) return fail(opened->error());
   }
   if (auto checked = check_no_icegridnode(*servers_dir); !checked) return fail(checked.error());
@@ -104,6 +123,7 @@ result<node_directory> node_directory::open(const std::filesystem::path& locatio
                         *std::move(disabled_dir),
                         *std::move(processes_dir),
                         *std::move(trash_dir),
+                        *std::move(removed_dir),
                         *std::move(adoption_dir),
                         *std::move(starts_dir),
                         *std::move(state_dir),

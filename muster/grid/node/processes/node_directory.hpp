@@ -12,12 +12,17 @@ namespace muster::os {
 /// A node daemon's data directory (IceGrid.Node.Data), open and locked. The daemon keeps its own state in the
 /// subdirectory `muster/`, where servers that run under other accounts cannot change it.
 struct node_directory {
+  /// If `servers/` is on another file system than `muster/`, its subdirectory of this name has `trash/` and `removed/`,
+  /// because a directory can be moved only within one file system. No server may have this id.
+  static constexpr const char* reserved_id = ".muster";
+
   std::filesystem::path path;  ///< the absolute path of the data directory
   file_descriptor lock;        ///< `muster/lock`, held with flock(2); it contains the holder's pid
   directory servers;           ///< `servers/`: a subdirectory for each server
   directory disabled;          ///< `muster/disabled/`: an empty file for each disabled server
   directory processes;         ///< `muster/processes/`: a record for each running server
-  directory trash;             ///< `muster/trash/`: data of removed servers, until it is deleted
+  directory trash;             ///< `muster/trash/`: files that are being deleted
+  directory removed;           ///< `muster/removed/`: data of removed servers, until it expires (removed_data.hpp)
   directory adoption;          ///< `muster/adoption/`: a `grid_node::adoption_record` for each running server
   directory starts;            ///< `muster/starts/`: the ports and the output offset of each server's last start
   directory state;             ///< `muster/`; it has the empty file `drained` while the node is drained

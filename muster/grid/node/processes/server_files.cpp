@@ -4,11 +4,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 
 #include "muster/grid/node/configuration.hpp"
 #include "muster/grid/node/processes/directory_tree.hpp"
+#include "muster/os/clock.hpp"
 
 namespace muster::os {
 namespace {
@@ -74,7 +76,28 @@ std::optional<account> inherited_owner(const directory& server_dir) {
   return account{/*name=*/"", status.st_uid, status.st_gid};
 }
 
+/// Whether the entry is or contains anything but empty directories and the configuration files that a node writes.
+/// `depth` is 0 for a server's directory, and 1 for its entries. Whatever cannot be examined counts as data.
+bool holds_data(const directory& parent, const std::string& name, int depth) {
+  constexpr int database_file_depth = 3;  // ID/dbs/NAME/DB_CONFIG
+  if (depth == database_file_depth) return name != "DB_CONFIG";
+  if (depth == 1 && name == "config") return false;
+  const auto folder = parent.open_child(name);
+  const auto entries = folder.and_then(&directory::names);
+  if (!entries) return entries.error().code != errc::not_found;
+  return std::ranges::any_of(*entries, [&](const std::string& entry) { return holds_data(*folder, entry, depth + 1); });
+}
+
 }  // namespace
+
+server_files::server_files(const node_directory& node, std::chrono::seconds kept_time,
+                           std::function<void(const event&)> report)
+    : servers_{node.servers},
+      trash_{node.trash},
+      removed_folder_{node.removed},
+      removed_{node.removed, kept_time, now()},
+      keeps_data_{kept_time.count() != 0},
+      report_{std::move(report)} {}
 
 result<void> server_files::install(const descriptor::server_plan& plan, const std::optional<account>& owner) const {
   if (auto checked = check_names_in(plan); !checked) return checked;
@@ -103,12 +126,39 @@ std::string server_files::configuration_path(const std::string& server) const {
 }
 
 result<void> server_files::erase(const std::string& server, const std::string& service) const {
-  if (service.empty()) return move_to_trash(servers_, server);
+  if (service.empty()) return take_away(servers_, server, server);
   const std::string name = "data_" + service;
   if (auto checked = check_file_name(name); !checked) return checked;
   const auto server_dir = servers_.open_child(server);
-  if (server_dir) return move_to_trash(*server_dir, name);
+  if (server_dir) return take_away(*server_dir, name, fmt::format("{}-{}", server, name));
   return server_dir.error().code == errc::not_found ? result<void>{} : fail(server_dir.error());
+}
+
+result<void> server_files::take_away(const directory& parent, const std::string& name, const std::string& label) const {
+  if (!keeps_data_ || !holds_data(parent, name, &parent == &servers_ ? 0 : 1)) return move_to_trash(parent, name);
+  return removed_.keep(parent, name, label, now()).transform([this](const std::string& path) {
+    report_(event{severity::info, "removed_data_kept"}.with("path", path));
+  });
+}
+
+result<void> server_files::delete_old_data() const {
+  const auto entries = removed_.list();
+  if (!entries.empty()) removed_.store_clock(now());
+  for (const auto& kept : entries) {
+    std::error_code unknown;
+    const auto space = std::filesystem::space(removed_folder_.path(), unknown);
+    const bool has_expired = removed_.has_expired(kept, now());
+    if (is_cancelled_ || (!has_expired && (unknown || !is_short_of_space(space.available, space.capacity)))) break;
+    // Delete the data in the trash, so that a half-deleted directory never looks complete.
+    if (auto moved = move_to_trash(removed_folder_, kept.name); !moved) return moved;
+    auto note = has_expired
+                    ? event{severity::info, "removed_data_expired"}
+                    : event{severity::warning, "removed_data_deleted_early"}.with(
+                          "message", "the disk is nearly full, so the node deletes the oldest data of removed servers");
+    report_(note.with("path", removed_folder_.path_of(kept.name)));
+    if (auto emptied = empty_trash(); !emptied) return emptied;
+  }
+  return {};
 }
 
 result<void> server_files::move_to_trash(const directory& parent, const std::string& name) const {

@@ -31,6 +31,8 @@ namespace {
 /// The *lane* for jobs that read only /proc. A lane is a group of jobs that share a limited number of threads (see
 /// `job_queues`).
 constexpr const char* process_lane = "processes";
+/// The other queues are named after server ids. Ids contain no slash, so this name cannot collide with them.
+constexpr const char* trash_queue = "/trash";
 
 std::string lane_of(const grid_node::install_server& action) { return "install as " + action.plan->user; }
 std::string lane_of(const grid_node::spawn_process& action) { return "spawn as " + action.plan->user; }
@@ -88,7 +90,8 @@ class server_host::parts {
         allows_root_{settings.allows_root},
         handlers_{std::move(handlers)},
         launcher_{{output, settings.output_bytes_max, settings.copier_program, settings.environment_folder,
-                   settings.agent_url}} {}
+                   settings.agent_url}},
+        files_{node_, settings.data_kept_time, handlers_.removed_data_changed} {}
   ~parts() { stop(); }
 
   const std::filesystem::path& data_directory() const { return node_.path; }
@@ -110,7 +113,7 @@ class server_host::parts {
       jobs_.post(server, process_lane, [this, id = server, time] { handle_end(id, time); });
     });
     if (!watching) return watching;
-    empty_trash();
+    queue_deletion(&server_files::empty_trash);
     return find_servers();
   }
 
@@ -141,6 +144,10 @@ class server_host::parts {
     jobs_.post(server, process_lane, std::move(work));
   }
 
+  void delete_old_data() {
+    if (jobs_.length_of(trash_queue) == 0) queue_deletion(&server_files::delete_old_data);
+  }
+
  private:
   result<void> find_servers() {
     const auto installed = node_.servers.names();
@@ -153,7 +160,7 @@ class server_host::parts {
 
     std::map<std::string, grid_node::found_server> by_id;
     for (const std::string& id : *installed) {
-      if (node_.servers.open_child(id)) by_id.try_emplace(id);
+      if (id != node_directory::reserved_id && node_.servers.open_child(id)) by_id.try_emplace(id);
     }
     for (const std::string& id : *disabled) by_id[id].is_enabled = false;
     std::set<std::string> ids{recorded->begin(), recorded->end()};
@@ -213,6 +220,10 @@ class server_host::parts {
                             !std::holds_alternative<grid_node::store_plans>(action.content) &&
                             !std::holds_alternative<grid_node::store_revocations>(action.content);
     auto outcome = has_server ? check_file_name(action.server) : result<void>{};
+    if (action.server == node_directory::reserved_id) {
+      outcome =
+          fail(errc::invalid_argument, "the node reserves the id '{}'; give the server another id", action.server);
+    }
     grid_node::action_done done{.server = action.server, .ticket = action.ticket};
     const overloaded carry_out{[&](const grid_node::spawn_process& content) {
                                  return start_process(action.server, content).transform([&](std::string warning) {
@@ -246,7 +257,7 @@ class server_host::parts {
   result<void> run(const std::string& server, const grid_node::erase_data& action) {
     if (sweeper_) sweeper_->note_removal(server);
     if (auto erased = files_.erase(server, action.service); !erased) return erased;
-    empty_trash();
+    queue_deletion(&server_files::empty_trash);
     if (!action.service.empty()) return {};
     starts_.store(server, /*facts=*/{});
     // Erasing the whole server also removes the file that marks it as disabled.
@@ -371,11 +382,10 @@ class server_host::parts {
     handlers_.ended({server, status.has_failed, status.cause, status.has_exited_with_0, progress == server_ended});
   }
 
-  void empty_trash() {
-    // The other queues are named after server ids. Ids contain no slash, so this name cannot collide with them.
-    jobs_.post(/*queue=*/"/trash", /*lane=*/"trash", [this] {
-      const auto emptied = files_.empty_trash();
-      if (!emptied && handlers_.trash_failed) handlers_.trash_failed(emptied.error());
+  void queue_deletion(result<void> (server_files::*deletion)() const) {
+    jobs_.post(trash_queue, /*lane=*/"trash", [this, deletion] {
+      const auto deleted = (files_.*deletion)();
+      if (!deleted && handlers_.trash_failed) handlers_.trash_failed(deleted.error());
     });
   }
 
@@ -386,7 +396,7 @@ class server_host::parts {
   const server_launcher launcher_;
   const process_records records_{node_.processes};
   start_records starts_{node_.starts};
-  server_files files_{node_};
+  server_files files_;
   usage_meter meter_{node_};
   std::optional<output_limiter> limiter_;
   std::optional<output_sweeper> sweeper_;
@@ -434,6 +444,8 @@ void server_host::measure(node_protocol::usage_report wanted, std::function<void
     done(meter.measure(wanted));
   });
 }
+
+void server_host::delete_old_data() { parts_->delete_old_data(); }
 
 void server_host::stop() { parts_->stop(); }
 

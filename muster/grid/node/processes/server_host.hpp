@@ -30,6 +30,7 @@ class server_host {
     std::filesystem::path environment_folder{};
     std::chrono::seconds output_kept_time{};  ///< how long to keep the output of removed servers; 0: forever
     std::string agent_url{};                  ///< the default value of MUSTER_ADDR for servers
+    std::chrono::seconds data_kept_time{};    ///< how long to keep the data of removed servers; 0: not at all
   };
 
   /// The functions through which `server_host` reports results and events, on its own threads. Calls about one server
@@ -47,6 +48,8 @@ class server_host {
     /// Reports that an oversized output file was truncated although it could not be copied first. Required if
     /// `output_bytes_max` is set.
     std::function<void(const error&)> output_lost{};
+    /// Reports that the data of a removed server was kept, or that such data was deleted.
+    std::function<void(const event&)> removed_data_changed{[](const event&) {}};
   };
 
   /// Locks the data directory and looks for servers in it. Fails with `locked` if another node uses the directory.
@@ -81,6 +84,9 @@ class server_host {
 
   /// Measures the memory and CPU usage of the servers in `wanted`, and passes the result to `done`.
   void measure(node_protocol::usage_report wanted, std::function<void(node_protocol::usage_report)> done);
+
+  /// Queues the deletion of removed servers' data that has expired or must make room. Call it every few seconds.
+  void delete_old_data();
 
   /// Finishes the queued actions and ignores later ones. No callback runs after it returns. Running servers keep
   /// running, and the next `open` finds them. The destructor calls `stop`, too. Never call `stop` from a callback.
