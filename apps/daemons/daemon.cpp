@@ -265,12 +265,6 @@ int run_daemon(const daemon_description& description) {
 
 void defer_reload_signals() { os::block_signals({SIGHUP, SIGUSR2}); }
 
-void drop_recovery_after_reload(config::start_options& start) {
-  if (!os::own_program::has_predecessor()) return;
-  start.force = false;
-  start.initialise_from_replica.reset();
-}
-
 int fail_start(std::string_view program, const error& cause) {
   print_error(program, cause.message);
   return 1;

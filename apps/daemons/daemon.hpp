@@ -109,10 +109,6 @@ struct daemon_description {
 /// before any other thread is started.
 [[nodiscard]] int run_daemon(const daemon_description& description);
 
-/// Clears `--force` and `--initdb-from-replica` in a reloaded process. A reload keeps the command line, but repeating a
-/// recovery could discard changes that were made since.
-void drop_recovery_after_reload(config::start_options& start);
-
 /// Prints why a daemon does not start, and returns the exit code.
 [[nodiscard]] int fail_start(std::string_view program, const error& cause);
 

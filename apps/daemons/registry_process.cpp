@@ -8,6 +8,7 @@
 #include "apps/common/application_file.hpp"
 #include "apps/daemons/console_pages.hpp"
 #include "apps/daemons/host_names.hpp"
+#include "apps/daemons/recovery_options.hpp"
 #include "apps/daemons/replica_database.hpp"
 #include "muster/arbiter/connect.hpp"
 #include "muster/grid/daemon/configured_hosts.hpp"
@@ -493,6 +494,7 @@ result<void> registry_process::open_storage() {
                                      setup_.settings, setup_.log);
   if (!store) return fail(std::move(store).error());
   storage_->store = *std::move(store);
+  keep_spent_options(setup_.settings, setup_.log);
   return {};
 }
 
@@ -501,7 +503,11 @@ result<void> registry_process::open(std::function<void()> on_ready) {
   if (auto opened = open_storage(); !opened) return opened;
   if (!node_) store_host_names(storage_->directory.path());  // a node stores them in its own directory
   auto& core = core_.emplace(setup_, *storage_);
-  if (auto opened = core.open(std::move(on_ready), node_.value_or(own_node{})); !opened) return opened;
+  const auto on_serving = [this, on_ready = std::move(on_ready)] {
+    spend_options(setup_.settings, setup_.log);
+    on_ready();
+  };
+  if (auto opened = core.open(on_serving, node_.value_or(own_node{})); !opened) return opened;
   auto& front_ends = front_ends_.emplace(setup_, core);
   auto* bridge = setup_.bridge ? &*setup_.bridge : nullptr;
   auto import = ice::icegrid_sync::start(storage_->directory.path(), setup_.properties, bridge, core.service(),

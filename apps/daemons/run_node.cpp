@@ -6,6 +6,7 @@
 #include "apps/daemons/host_names.hpp"
 #include "apps/daemons/node_command_line.hpp"
 #include "apps/daemons/node_process.hpp"
+#include "apps/daemons/recovery_options.hpp"
 #include "apps/subcommands.hpp"
 #include "muster/grid/daemon/settings/property_reference.hpp"
 
@@ -22,11 +23,11 @@ int run_node(std::string_view program, const std::vector<std::string>& arguments
     case action::list_properties: fmt::print("{}", config::node_property_reference()); return 0;
     case action::run: break;
   }
-  drop_recovery_after_reload(line->start);
 
   if (!line->deploy) warn_of_unused_among(line->properties, {"IceGridAdmin."}, "without --deploy");
   auto loaded = load_daemon_configuration(line->properties, config::daemon_kind::node, line->start);
   if (!loaded) return fail_start(program, loaded.error());
+  drop_spent_options(line->start, config::value_of(loaded->properties, "IceGrid.Registry.LMDB.Path"));
   use_last_addresses(loaded->properties, /*is_node=*/true);
   const auto parsed = config::read_node_settings(loaded->properties, line->start);
   if (!parsed) return fail_start(program, {parsed.error().code, loaded->explain(parsed.error().message)});

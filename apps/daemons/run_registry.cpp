@@ -4,6 +4,7 @@
 
 #include "apps/common/unused_options.hpp"
 #include "apps/daemons/host_names.hpp"
+#include "apps/daemons/recovery_options.hpp"
 #include "apps/daemons/registry_command_line.hpp"
 #include "apps/daemons/registry_process.hpp"
 #include "apps/subcommands.hpp"
@@ -26,6 +27,7 @@ int run_registry(std::string_view program, const std::vector<std::string>& argum
   warn_of_unused_among(line->properties, {"IceGridAdmin."}, "on a registry");
   auto loaded = load_daemon_configuration(line->properties, config::daemon_kind::registry, line->start);
   if (!loaded) return fail_start(program, loaded.error());
+  drop_spent_options(line->start, config::value_of(loaded->properties, "IceGrid.Registry.LMDB.Path"));
   use_last_addresses(loaded->properties, /*is_node=*/false);
   const auto parsed = config::read_registry_settings(loaded->properties, line->start);
   if (!parsed) return fail_start(program, {parsed.error().code, loaded->explain(parsed.error().message)});

@@ -159,6 +159,8 @@ struct start_options {
   bool read_only{};
   bool force{};  ///< start as master even if another replica has a higher term or more changes
   std::optional<std::string> initialise_from_replica{};  ///< copy the database of the replica with this name
+  /// Recovery options of the command line that have been cleared above, because they have already had their effect.
+  std::vector<std::string> spent_options{};
   bool changes_directory{};        ///< the process is a daemon, and its working directory becomes /
   bool closes_file_descriptors{};  ///< the process is a daemon, and closes standard error
   friend bool operator==(const start_options&, const start_options&) = default;
