@@ -156,16 +156,19 @@ void keep_checking_certificate(const std::shared_ptr<socket_context>& context) {
   context->loop.after(certificate_check_interval, [context] { keep_checking_certificate(context); });
 }
 
+/// Whether the property changes which peers a node trusts, or by which path it reaches them, in a way that only Ice
+/// supports. Tracing, timeouts and buffer sizes do not. Programs set those for their own proxies, and must not lose the
+/// guests and the certificate reloads of Muster's transport for it.
 bool property_needs_ice(std::string_view name, std::string_view value, bool is_encrypted) {
-  if (value.empty() || !is_transport_property(name)) return false;
+  if (value.empty() || name.starts_with("IceSSL.Trace.")) return false;
+  if (name == "IceSSL.CheckCertName" || name == "IceSSL.UsePlatformCAs") return is_encrypted && value != "0";
   if (name.starts_with("IceSSL.")) {
     const bool lists_files = name.ends_with("File") && value.contains(':');
     return is_encrypted && (lists_files || !std::ranges::contains(tls_properties, name));
   }
-  if (name.starts_with("Ice.Trace.")) {
-    return value != "0" && (name.ends_with(".Network") || name.ends_with(".Protocol"));
-  }
-  return name != "Ice.Default.Host" && !name.starts_with("Ice.Plugin.") && !name.starts_with("Ice.Warn.");
+  if (name == "Ice.IPv4" || name == "Ice.IPv6") return value != "1";
+  if (name == "Ice.PreferIPv6Address") return value != "0";
+  return name == "Ice.SOCKSProxyHost" || name == "Ice.HTTPProxyHost" || name == "Ice.Default.SourceAddress";
 }
 
 }  // namespace
@@ -173,7 +176,6 @@ bool property_needs_ice(std::string_view name, std::string_view value, bool is_e
 std::optional<std::string> setting_that_needs_ice(const transport_options& options) {
   if (has_websocket(options.listen)) return fmt::format("WebSocket in cluster.listen ('{}')", options.listen);
   if (has_websocket(options.published)) return fmt::format("WebSocket in cluster.published ('{}')", options.published);
-  if (options.listen.contains(" -t ")) return "the option -t in cluster.listen";
   const bool is_encrypted = uses_tls(options);
   for (const auto& [name, value] : options.properties) {
     if (property_needs_ice(name, value, is_encrypted)) return "the property " + name;

@@ -28,13 +28,30 @@ TEST(socket_transport, refuses_by_name_what_only_ice_can_do) {
   };
   expect_refused({.listen = "tcp:ws"}, "cluster.listen ('tcp:ws')");
   expect_refused({.published = "ws -h a"}, "cluster.published ('ws -h a')");
-  expect_refused({.listen = "tcp -t 500"}, "-t in cluster.listen");
-  for (const std::string name : {"IceSSL.TrustOnly", "IceSSL.Ciphers", "IceSSL.CheckCertName", "IceSSL.NotInventedYet",
-                                 "Ice.SOCKSProxyHost", "Ice.HTTPProxyHost", "Ice.IPv6", "Ice.Default.SourceAddress"}) {
+  expect_refused({.properties = {{"Ice.IPv6", "0"}}}, "Ice.IPv6");
+  for (const std::string name :
+       {"IceSSL.TrustOnly", "IceSSL.Ciphers", "IceSSL.CheckCertName", "IceSSL.NotInventedYet", "Ice.SOCKSProxyHost",
+        "Ice.HTTPProxyHost", "Ice.PreferIPv6Address", "Ice.Default.SourceAddress"}) {
     expect_refused({.listen = "ssl", .properties = {{name, "1"}}}, name);
   }
   EXPECT_FALSE(
       setting_that_needs_ice({.listen = "ssl -h ws", .properties = {{"IceSSL.Ciphers", ""}, {"Ice.LogFile", "a"}}}));
+}
+
+TEST(socket_transport, is_not_given_up_for_tracing_a_timeout_or_a_default_value) {
+  const config::property_map harmless{{"Ice.Trace.Network", "2"},
+                                      {"Ice.Trace.Protocol", "1"},
+                                      {"IceSSL.Trace.Security", "1"},
+                                      {"Ice.Default.Timeout", "5000"},
+                                      {"Ice.Override.Timeout", "5000"},
+                                      {"Ice.TCP.RcvSize", "65536"},
+                                      {"Ice.IPv4", "1"},
+                                      {"Ice.IPv6", "1"},
+                                      {"Ice.PreferIPv6Address", "0"},
+                                      {"Ice.SOCKSProxyPort", "1080"},
+                                      {"IceSSL.CheckCertName", "0"},
+                                      {"IceSSL.UsePlatformCAs", "0"}};
+  EXPECT_EQ(setting_that_needs_ice({.listen = "ssl -t 500", .properties = harmless}), std::nullopt);
 }
 
 TEST(socket_transport, says_why_it_cannot_reach_a_member_at_a_websocket) {

@@ -11,7 +11,7 @@ from support.proxies import fetch
 from support.receptionists import Cluster, wait_all_reachable
 
 # With Ice's transport, a handshake that outlasts the first round counts as a timeout. Long rounds allow for a busy CPU.
-ICE_TRANSPORT = {"IceSSL.CheckCertName": 0, "cluster.join-retry-min": "4s", "cluster.join-retry-max": "4s"}
+ICE_TRANSPORT = {"IceSSL.VerifyDepthMax": 10, "cluster.join-retry-min": "4s", "cluster.join-retry-max": "4s"}
 SECOND = 1 / 86400
 
 
@@ -62,7 +62,7 @@ class OwnTransportTest(Seeds):
 
     def test_a_seed_whose_new_ca_the_others_do_not_trust_yet_forms_no_second_cluster(self):
         self.ca.add("next", "next")
-        for seed_settings in ({}, {"IceSSL.CheckCertName": None if self.settings else 0}):
+        for seed_settings in ({}, {"IceSSL.VerifyDepthMax": None if self.settings else 10}):
             self.a.properties |= seed_settings  # the second time, the two nodes have different transports
             self.start(self.a, wait=True)
             self.start(self.b, issuer="next", trusted=["root", "next"])

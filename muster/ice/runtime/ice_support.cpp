@@ -11,7 +11,12 @@ namespace {
 
 result<std::shared_ptr<cluster::transport>> choose_transport(const net::transport_options& options, event_log& log,
                                                              std::shared_ptr<os::socket_poller> poller) {
-  if (net::setting_that_needs_ice(options)) return cluster_transport::make(options, log);
+  if (const auto setting = net::setting_that_needs_ice(options)) {
+    log.write(event{severity::warning, "ice_transport_selected"}.with(
+        "message", *setting + " makes this node use Ice's transport, which accepts no guests and does not reload "
+                              "certificates; remove that setting unless the cluster needs it"));
+    return cluster_transport::make(options, log);
+  }
   auto own = net::make_socket_transport(options, log, std::move(poller));
   if (!own) return fail(std::move(own).error());
   return with_websocket_detour(*std::move(own), options, log);
