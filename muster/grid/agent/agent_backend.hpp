@@ -21,6 +21,10 @@ class agent_backend final : public front_end::consul_backend {
   void pass_on(const api::credentials& sender, api::request asked, const agent_driver::call_sink& sink) const;
 
   void admit(const api::credentials& sender, api::right needed, api::gatekeeper::admission_done done) override;
+  [[nodiscard]] api::admission recheck(const api::credentials& sender, const api::principal& /*user*/,
+                                       api::right needed) const override {
+    return judge(sender, needed);
+  }
   [[nodiscard]] result<bool> can_answer(const consul::query& asked) override;
   [[nodiscard]] std::shared_ptr<const services::snapshot> current() override;
   [[nodiscard]] freshness age() const override;

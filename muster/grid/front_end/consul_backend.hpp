@@ -26,6 +26,9 @@ class consul_backend {
 
   // Checks that the sender has the `needed` right, and calls `done` with the admitted caller or a rejection.
   virtual void admit(const api::credentials& sender, api::right needed, api::gatekeeper::admission_done done) = 0;
+  /// Checks that an admitted caller still has the right; see `api::gatekeeper::recheck`.
+  [[nodiscard]] virtual api::admission recheck(const api::credentials& sender, const api::principal& user,
+                                               api::right needed) const = 0;
   /// Returns true if `current` has the data for the query, and false if it soon will. Fails if the data is unavailable.
   [[nodiscard]] virtual result<bool> can_answer(const consul::query& asked) = 0;
   /// Returns the current snapshot of the services. It is never null.

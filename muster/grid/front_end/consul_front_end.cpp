@@ -47,15 +47,16 @@ void consul_front_end::take(const std::shared_ptr<os::http_exchange>& exchange, 
   if (!token.empty()) sender.authorization = fmt::format("Bearer {}", token);
   backend_.admit(sender, needed,
                  [this, exchange, sender, known = *std::move(routed)](const api::gatekeeper::admission& user) mutable {
-                   user ? serve(exchange, sender, user->name, std::move(known)) : responder_of(exchange)(user.error());
+                   user ? serve(exchange, sender, *user, std::move(known)) : responder_of(exchange)(user.error());
                  });
 }
 
 void consul_front_end::serve(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
-                             const std::string& user, consul::routed_request routed) {
+                             const api::principal& user, consul::routed_request routed) {
   if (routed.is_reload) return backend_.reload(responder_of(exchange));
   if (!routed.node_to_forget.empty()) {
-    return backend_.administer(sender, user, {"DELETE", "/api/v1/nodes/" + api::percent_encode(routed.node_to_forget)},
+    return backend_.administer(sender, user.name,
+                               {"DELETE", "/api/v1/nodes/" + api::percent_encode(routed.node_to_forget)},
                                [done = responder_of(exchange)](const api::response& answer) {
                                  done(answer.status == 200 ? api::response{} : answer);
                                });
@@ -63,7 +64,7 @@ void consul_front_end::serve(const std::shared_ptr<os::http_exchange>& exchange,
   if (routed.edit_from) {
     // Read the body and apply the edit. The callback may run on any thread, because it uses no state of the strand.
     return exchange->read_body(
-        [&backend = backend_, exchange, sender, user, edit_from = routed.edit_from](std::string body) {
+        [&backend = backend_, exchange, sender, user = user.name, edit_from = routed.edit_from](std::string body) {
           const auto wanted = edit_from(body);
           const auto done = responder_of(exchange);
           if (!wanted) return done(consul::refusal_of_body(wanted.error()));
@@ -73,28 +74,36 @@ void consul_front_end::serve(const std::shared_ptr<os::http_exchange>& exchange,
   }
   // Watch for a disconnect. Otherwise the request of a caller that has gone would keep restarting a failing program.
   if (routed.read.wakes) exchange->watch_client();
-  if (!routed.read.needs_master) return read(exchange, std::move(routed.read), strand_.now());
-  backend_.confirm([this, exchange, asked = routed.read](const api::response& answer) {
-    if (answer.status != 200) return responder_of(exchange)(answer);
-    strand_.post([this, exchange, asked] { read(exchange, asked, strand_.now()); });
+  const auto from = std::make_shared<const reader>(exchange, sender, user, routed.right);
+  if (!routed.read.needs_master) return read(from, std::move(routed.read), strand_.now());
+  backend_.confirm([this, from, asked = routed.read](const api::response& answer) {
+    if (answer.status != 200) return responder_of(from->exchange)(answer);
+    strand_.post([this, from, asked] { read(from, asked, strand_.now()); });
   });
 }
 
-void consul_front_end::read(const std::shared_ptr<os::http_exchange>& exchange, consul::query asked, instant arrival) {
+bool consul_front_end::keeps_serving(const reader& from) const {
+  const auto user = from.needed == api::right::none ? from.user : backend_.recheck(from.sender, from.user, from.needed);
+  if (!user) responder_of(from.exchange)(user.error());
+  return user && from.exchange->is_open();
+}
+
+void consul_front_end::read(const std::shared_ptr<const reader>& from, consul::query asked, instant arrival) {
+  const auto& exchange = from->exchange;
   auto is_ready = backend_.can_answer(asked);
   if (asked.wakes && is_ready.value_or(false)) is_ready = wake_service(asked, arrival);
   if (!is_ready) return responder_of(exchange)(consul::refusal_of(is_ready.error()));
   if (!*is_ready) {
-    held_.push_back({exchange, std::move(asked), arrival});
+    held_.push_back({from, std::move(asked), arrival});
     return;
   }
-  auto respond = [exchange, &backend = backend_,
-                  is_text = asked.wanted.wants_text](const result<consul::query_table::answer>& answer) {
-    if (!answer) return responder_of(exchange)(consul::refusal_of(answer.error()));
-    exchange->respond(to_http(*answer, backend.age(), is_text));
+  auto respond = [this, from, is_text = asked.wanted.wants_text](const result<consul::query_table::answer>& answer) {
+    if (!keeps_serving(*from)) return;
+    if (!answer) return responder_of(from->exchange)(consul::refusal_of(answer.error()));
+    from->exchange->respond(to_http(*answer, backend_.age(), is_text));
   };
-  consul::query_table::caller from{std::move(respond), [client = exchange.get()] { return client->is_open(); }};
-  const bool waits = queries_.handle_query(std::move(asked), std::move(from), backend_.current(), strand_.now());
+  consul::query_table::caller caller{std::move(respond), [this, from] { return keeps_serving(*from); }};
+  const bool waits = queries_.handle_query(std::move(asked), std::move(caller), backend_.current(), strand_.now());
   if (waits) exchange->watch_client();
 }
 
@@ -115,8 +124,8 @@ instant consul_front_end::turn() {
     held_for_ = std::move(state);
     retry_at_ = now + held_retry_interval;
     woken_.clear();
-    for (const auto& [exchange, asked, arrival] : std::exchange(held_, {})) {
-      if (exchange->is_open()) read(exchange, asked, arrival);
+    for (const auto& [from, asked, arrival] : std::exchange(held_, {})) {
+      if (keeps_serving(*from)) read(from, asked, arrival);
     }
   }
   if (held_.empty()) {

@@ -27,15 +27,25 @@ class consul_front_end {
   void stop_blocking() noexcept { queries_.stop_blocking(); }
 
  private:
-  struct held_read {
+  /// The admitted caller of a read.
+  struct reader {
     std::shared_ptr<os::http_exchange> exchange;
+    api::credentials sender;
+    api::principal user;
+    api::right needed;
+  };
+  struct held_read {
+    std::shared_ptr<const reader> from;
     consul::query asked;
     instant arrival;
   };
 
   void serve(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
-             const std::string& user, consul::routed_request routed);
-  void read(const std::shared_ptr<os::http_exchange>& exchange, consul::query asked, instant arrival);
+             const api::principal& user, consul::routed_request routed);
+  void read(const std::shared_ptr<const reader>& from, consul::query asked, instant arrival);
+  /// Whether the caller is still connected, and still has its right. A caller that has lost the right while it was
+  /// waiting gets the rejection.
+  [[nodiscard]] bool keeps_serving(const reader& from) const;
   /// Starts the on-demand service that the read is for. Returns true if the read can be answered, and false if it must
   /// wait. Fails once the read's wait time has expired.
   [[nodiscard]] result<bool> wake_service(const consul::query& asked, instant arrival);

@@ -31,18 +31,10 @@ http_front_end::http_front_end(const std::function<api::backend(executor&)>& bac
       gatekeeper_{admission_rules_of(replica_.settings),
                   {.strand = strand_,
                    .log = log,
-                   .find_token =
-                       [this](std::string_view token) {
-                         tokens_.refresh();
-                         return owner_of(os::hash_of_token(token));
-                       },
+                   .find_token = std::bind_front(&http_front_end::owner_of, this),
                    .verify = std::bind_front(&http_front_end::verify, this)}} {
   strand_.at_turn_end([this] {
     is_awake_ = false;
-    if (const auto now = strand_.now(); now >= tokens_expire_) {
-      tokens_expire_ = now + std::chrono::milliseconds{50};
-      tokens_.refresh();  // reread the token file, so that open event streams notice a revoked token
-    }
     strand_.wake_at(std::min(consul_.turn(), feed_.turn()));
   });
   first_token_.start();
@@ -113,12 +105,15 @@ void http_front_end::admit(const std::shared_ptr<os::http_exchange>& exchange, c
   if (needs.admits_root && root_token_.is_shown_by(sender)) return admit_root(exchange, sender, needs.right);
   gatekeeper_.admit(sender, needs.right, [this, exchange, sender, needs](const auto& admission) {
     if (!admission) return responder_of(exchange)(with_token_file(admission.error(), replica_, sender));
-    if (needs.kind == api::route_kind::stream) return open_stream(exchange);
+    if (needs.kind == api::route_kind::stream) return open_stream(exchange, sender, *admission);
     if (needs.right == api::right::read) return serve(exchange, sender, *admission, /*body=*/{});
-    exchange->read_body([this, exchange, sender, user = *admission](std::string body) {
-      post([this, exchange, sender, user,
-            body = std::move(body)]() mutable { serve(exchange, sender, user, std::move(body)); },
-           responder_of(exchange));
+    exchange->read_body([this, exchange, sender, needs, user = *admission](std::string body) {
+      auto serve_if_allowed = [this, exchange, sender, needs, user, body = std::move(body)]() mutable {
+        // A client can take a minute to send a large body.
+        const auto current = gatekeeper_.recheck(sender, user, needs.right);
+        current ? serve(exchange, sender, user, std::move(body)) : responder_of(exchange)(current.error());
+      };
+      post(std::move(serve_if_allowed), responder_of(exchange));
     });
   });
 }
@@ -178,17 +173,16 @@ void http_front_end::take_forwarded(const api::credentials& sender, const api::r
   post([this, sender, needed, answer] { gatekeeper_.admit(sender, needed, answer); }, done);
 }
 
-void http_front_end::open_stream(const std::shared_ptr<os::http_exchange>& exchange) {
-  const auto sender = api::parse_authorization(exchange->request().header("authorization"));
-  auto token_hash = sender ? os::hash_of_token(sender->secret) : "";
-  // For a password login, skip the check for a revoked token that precedes each event.
-  if (sender && sender->user && !owner_of(token_hash)) token_hash.clear();
-  feed_.subscribe([this, exchange, token_hash](const api::live_feed::event_text& event) {
-    return (token_hash.empty() || owner_of(token_hash)) && exchange->send_event(event);
+void http_front_end::open_stream(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
+                                 const api::principal& user) {
+  feed_.subscribe([this, exchange, sender, user](const api::live_feed::event_text& event) {
+    return gatekeeper_.recheck(sender, user, api::right::read) && exchange->send_event(event);
   });
 }
 
-std::optional<api::principal> http_front_end::owner_of(const std::string& token_hash) const {
+std::optional<api::principal> http_front_end::owner_of(std::string_view token) {
+  tokens_.refresh();
+  const auto token_hash = os::hash_of_token(token);
   const auto state = replica_.service.current();
   const auto* stored = state->view.state.tokens().get(token_hash);
   return stored != nullptr ? principal_of(stored->content) : tokens_.owner_of(token_hash);

@@ -55,9 +55,11 @@ class http_front_end {
   void admit_root(const std::shared_ptr<os::http_exchange>& exchange, api::credentials sender, api::right needed);
   void serve(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
              const api::principal& user, std::string body);
-  void open_stream(const std::shared_ptr<os::http_exchange>& exchange);
-  /// Looks up a token's owner in the database, and then in the token file.
-  [[nodiscard]] std::optional<api::principal> owner_of(const std::string& token_hash) const;
+  /// The stream ends at its next event or heartbeat once the caller has lost the right to read.
+  void open_stream(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
+                   const api::principal& user);
+  /// Looks up a token's owner in the database, and then in the token file, which it reads again if it has changed.
+  [[nodiscard]] std::optional<api::principal> owner_of(std::string_view token);
   void verify(const api::authorization& login, bool is_local, const std::function<void(result<bool>)>& done);
 
   os::strand strand_{{.name = "http routes", .turn_tasks_max = 64}};
@@ -74,7 +76,6 @@ class http_front_end {
   replica_backend backend_{replica_, strand_, gatekeeper_, to_master_};
   consul_front_end consul_{backend_, backend_.identity(), strand_};
   std::atomic<bool> is_awake_{false};
-  instant tokens_expire_{};
 };
 
 }  // namespace muster::front_end

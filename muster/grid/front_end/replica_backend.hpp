@@ -18,6 +18,10 @@ class replica_backend final : public consul_backend {
   [[nodiscard]] consul::identity identity() const;
 
   void admit(const api::credentials& sender, api::right needed, api::gatekeeper::admission_done done) override;
+  [[nodiscard]] api::admission recheck(const api::credentials& sender, const api::principal& user,
+                                       api::right needed) const override {
+    return gatekeeper_.recheck(sender, user, needed);
+  }
   [[nodiscard]] result<bool> can_answer(const consul::query& asked) override;
   [[nodiscard]] std::shared_ptr<const services::snapshot> current() override;
   [[nodiscard]] freshness age() const override {

@@ -137,6 +137,7 @@ void service::turn() {
   sessions_.tick(now);
   instances_.tick(now);
   driver_.perform_effects();
+  sessions_.follow_tokens(current()->view.state.tokens());
   publisher_.republish_if_trouble_changed();  // `trouble` is the text that tells the operator what is wrong
   follow_role();
   const bool starts_serving = stage_ != stage::serving && driver_.is_serving();

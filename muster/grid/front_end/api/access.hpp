@@ -25,6 +25,7 @@ inline constexpr auto right_names = std::to_array<std::string_view>({"none", "re
 struct principal {
   std::string name;
   api::right right{right::none};
+  bool has_password{false};  ///< the permissions verifier has accepted this caller
 };
 
 /// Maps the SHA-256 hash of each token, in lower-case hexadecimal, to the token's owner.

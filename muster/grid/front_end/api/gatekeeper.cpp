@@ -45,7 +45,7 @@ void gatekeeper::verify_next(const std::string& address) {
   if (from.attempts.empty()) return;
   const auto conclude = [this, address, &from](const result<bool>& accepted) {
     const auto checked = from.attempts.front();
-    admission outcome{principal{*checked.login.user, right::admin}};
+    admission outcome{principal{*checked.login.user, right::admin, /*has_password=*/true}};
     if (!accepted.value_or(false)) {
       outcome = std::unexpected{accepted ? count_failure(address) : to_response(accepted.error())};
     }

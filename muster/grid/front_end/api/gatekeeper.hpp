@@ -34,6 +34,11 @@ class gatekeeper {
   /// Checks that the sender has the `needed` right. Calls `done` on the strand, with the admitted caller or a
   /// rejection.
   void admit(const credentials& sender, right needed, admission_done done);
+  /// Checks that an admitted caller still has the right, because its token may have been removed while its request was
+  /// waiting. A password is not verified again.
+  [[nodiscard]] admission recheck(const credentials& sender, const principal& user, right needed) const {
+    return user.has_password ? user : judge(rules_, sender, needed, ports_.find_token).admission;
+  }
   /// Rejects the logins that still wait for the verifier. Call it after the strand has stopped.
   void refuse_waiting();
 

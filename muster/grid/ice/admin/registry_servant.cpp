@@ -60,8 +60,9 @@ void registry_servant::createAdminSessionAsync(std::string user, std::string pas
     return on_failed(to_permission_denied("the password must be a token with the right 'admin'"));
   }
   // Use the token's name as the session's user, because the caller can claim any user name.
-  host_->open({kind, token->content.name, adapter_, /*owner=*/{current.con, /*certificate=*/{}}}, std::move(on_opened),
-              std::move(on_failed));
+  host_->open({kind, token->content.name, adapter_, /*owner=*/{current.con, /*certificate=*/{}}, /*router=*/{},
+               token->content.hash},
+              std::move(on_opened), std::move(on_failed));
 }
 
 void registry_servant::createSessionFromSecureConnectionAsync(client_session_reply response,

@@ -126,7 +126,8 @@ void session_host::open(open_request request, open_done on_opened, exception_cal
   registry::session_registry::request create_request{.kind = state->request.kind,
                                                      .user = state->request.user,
                                                      .timeout = session_timeout() * 3 / 2,
-                                                     .on_ended = [self, state] { self->end(*state); }};
+                                                     .on_ended = [self, state] { self->end(*state); },
+                                                     .token_hash = state->request.token_hash};
   if (const auto& router = state->request.router) {
     create_request.timeout = router->check_interval;
     create_request.on_timeout = [state] { state->objects.routed->handle_session_timeout(); };

@@ -33,6 +33,7 @@ class session_host : public std::enable_shared_from_this<session_host> {
     Ice::ObjectAdapterPtr adapter;  ///< serves the session's objects
     session_owner owner;            ///< the connection or Glacier2 router that may call the session's objects
     std::optional<session_router> router{};
+    std::string token_hash{};  ///< if set, the session ends when this token is removed
   };
   /// `open_done` receives the session's proxy. `exception_callback` receives the exception for the remote caller.
   using open_done = std::function<void(const std::shared_ptr<Ice::ObjectPrx>& session)>;

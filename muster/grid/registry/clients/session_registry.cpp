@@ -28,6 +28,8 @@ void session_registry::create(request new_request, create_done answer) {
     const auto kind = new_request.kind;
     const auto id = table_.create(kind, new_request.user, new_request.timeout, strand_.now());
     if (id) {
+      // The token may have been removed since the dispatch thread has accepted it.
+      if (!new_request.token_hash.empty()) checked_tokens_.reset();
       requests_.emplace(id->value(), std::move(new_request));
       metrics_.sessions[metric_label_of(kind)].set_count(table_.size(kind));
     }
@@ -106,10 +108,25 @@ void session_registry::tick(instant now) {
   for (const auto& session : table_.expire(now, survives_timeout)) handle_ended(session);
 }
 
+void session_registry::follow_tokens(const catalog::token_map& tokens) {
+  if (checked_tokens_ && checked_tokens_->is_same_as(tokens)) return;
+  checked_tokens_ = tokens;
+  end_if([&](const request& login) {
+    const auto* token = tokens.get(login.token_hash);
+    return !login.token_hash.empty() && (token == nullptr || token->content.right != "admin");
+  });
+}
+
 void session_registry::close() {
   is_closed_ = true;
+  end_if([](const request&) { return true; });
+}
+
+void session_registry::end_if(const std::function<bool(const request&)>& must_end) {
   std::vector<session::session_id> ids;
-  table_.for_each([&](const session::session_info& session) { ids.push_back(session.id); });
+  table_.for_each([&](const session::session_info& session) {
+    if (must_end(requests_.at(session.id.value()))) ids.push_back(session.id);
+  });
   for (const auto id : ids) {
     if (const auto info = table_.destroy(id)) handle_ended(*info);
   }

@@ -2,12 +2,14 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include <boost/unordered/unordered_flat_map.hpp>
 
 #include "muster/base/executor.hpp"
+#include "muster/grid/catalog/tokens.hpp"
 #include "muster/grid/daemon/metrics/registry_metrics.hpp"
 #include "muster/grid/registry/session/session_table.hpp"
 #include "muster/grid/registry/session/update_lock.hpp"
@@ -17,8 +19,8 @@ namespace muster::registry {
 /// The client and administrative sessions of this replica, and the lock that `AdminSession::startUpdate` takes.
 /// Servants call this class from any thread. The strand performs the calls in order and runs their callbacks.
 ///
-/// A session ends exactly once: its owner destroys it, its connection closes, its time runs out, or the replica shuts
-/// down. The strand then calls `request::on_ended`.
+/// A session ends exactly once: its owner destroys it, its connection closes, its time runs out, its token is
+/// removed, or the replica shuts down. The strand then calls `request::on_ended`.
 class session_registry {
  public:
   using create_done = std::function<void(result<session::session_id>)>;
@@ -34,6 +36,7 @@ class session_registry {
     std::function<void()> on_ended;
     /// If set, a timeout does not end the session. Instead this function is called, and the timeout starts again.
     std::function<void()> on_timeout{};
+    std::string token_hash{};  ///< set if the user has logged in with an administrator's token
   };
 
   /// Creates a session. Fails with `limit_exceeded` if this replica has too many sessions. `answer` always runs before
@@ -60,11 +63,14 @@ class session_registry {
   void tick(instant now);
   [[nodiscard]] instant next_deadline() const noexcept { return table_.next_deadline(); }
   [[nodiscard]] bool is_open(session::session_id id) const noexcept { return table_.find(id) != nullptr; }
+  /// Ends each session whose token is not among `tokens`, or has lost the right `admin`.
+  void follow_tokens(const catalog::token_map& tokens);
   /// Ends all sessions and refuses new ones.
   void close();
   [[nodiscard]] instant now() const { return strand_.now(); }
 
  private:
+  void end_if(const std::function<bool(const request&)>& must_end);
   void handle_ended(const session::session_info& session);
 
   executor& strand_;
@@ -72,6 +78,7 @@ class session_registry {
   session::session_table table_;
   session::update_lock lock_;
   boost::unordered_flat_map<std::uint64_t, request> requests_;  ///< the arguments of `create`, by session id
+  std::optional<catalog::token_map> checked_tokens_;  ///< the tokens against which all sessions have been checked
   bool is_closed_{false};
 };
 
