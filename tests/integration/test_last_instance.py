@@ -65,7 +65,7 @@ class LastInstanceTest(RunTest):
 
     def test_an_update_does_not_loop_while_all_machines_are_in_maintenance(self):
         for machine in (self.slave, self.plain):
-            machine.consul.put("maintenance?enable=true")
+            machine.consul.put("maintenance?enable=true&token=" + self.agent.token)
         self.wait_ports(0)
         run(*self.command("run", "web", "--delay", "1s", *UPDATE[2:]))
         self.assertIn("complete", self.muster("app", "rollouts", "web"))

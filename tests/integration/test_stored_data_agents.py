@@ -103,7 +103,7 @@ class Release030Test(StoredAgents):
         self.server.wait_health({"n/rpc-1": "passing"}, "rpc")
         self.server.wait_health({"n/db-1": "critical"}, "db")
         self.server.wait_health(dict.fromkeys(WEB_HEALTH, "passing"))
-        self.agent.consul.put("check/fail/disk")
+        Agent(self.agent.http_port, headers={"X-Consul-Token": self.server.token}).put("check/fail/disk")
         self.server.wait_health({"a/web-1": "passing", "n/web-1": "critical", "n/web-2": "critical"})
 
         self.target.shutdown()

@@ -86,7 +86,7 @@ class EachDirection:
         web.response = b"HTTP/1.0 500 Broken\r\n\r\n"
         self.wait_health({"a/db": "warning", "n/db": "critical"}, "db")
         self.agent.consul.put("service/deregister/db")
-        self.server.consul.put("maintenance?enable=true")
+        self.server.consul.put("maintenance?enable=true&token=" + self.server.token)
         self.wait_health({"a/db": "critical"}, "db")
 
     def test_a_machine_with_many_checks_and_a_script_stays_listed(self):
@@ -97,7 +97,7 @@ class EachDirection:
         (folder / "a.json").write_text(json.dumps({"checks": checks, "service": {"name": "db", "check": script}}))
         current = self.add("m", MUSTER, self.server, "--services", folder, "--script-checks").start()
         self.wait_health({"m/db": "passing"}, "db")
-        current.consul.put("check/fail/job19")
+        current.consul.put("check/fail/job19?token=" + self.server.token)
         self.wait_health({"m/db": "critical"}, "db")
 
     def test_the_instances_of_the_plain_agent_go_when_it_stops_and_are_critical_when_it_is_killed(self):

@@ -6,6 +6,7 @@
 #include "muster/base/ascii.hpp"
 #include "muster/grid/front_end/consul/routes.hpp"
 #include "muster/grid/front_end/grid_tokens.hpp"
+#include "muster/grid/services/edits.hpp"
 #include "muster/os/name_resolver.hpp"
 
 namespace muster::agent_runtime {
@@ -43,7 +44,10 @@ api::admission_rules admission_rules_of(const config::agent_settings& settings) 
 }  // namespace
 
 agent_backend::agent_backend(agent_driver& agent, const config::agent_settings& settings)
-    : agent_{agent}, address_{settings.address}, rules_{admission_rules_of(settings)} {}
+    : agent_{agent},
+      address_{settings.address},
+      runs_programs_{settings.runs_programs},
+      rules_{admission_rules_of(settings)} {}
 
 result<std::optional<api::principal>> agent_backend::find_token(std::string_view token) const {
   const auto facts = agent_.current()->facts;
@@ -114,6 +118,10 @@ void agent_backend::administer(const api::credentials& sender, const std::string
 
 void agent_backend::edit(const api::credentials& sender, const std::string& /*user*/, api::request asked,
                          const catalog::service_edit& wanted, const api::responder& done) {
+  // Such an edit can take deployed programs out of service, so it needs the same right as a drain.
+  if (runs_programs_ && services::affects_whole_host(wanted, *agent_.current()->snapshot.local.host)) {
+    if (const auto user = judge(sender, api::right::admin); !user) return done(user.error());
+  }
   if (!is_external(wanted)) return agent_.edit(wanted, sender.is_on_this_machine, consul::answer_with(done, wanted));
   // Do not forward a token that is unknown or lacks the right to register. The agent has admitted the caller without
   // it, but the replica would reject it. Also drop the query string, which may hold the token.

@@ -41,6 +41,7 @@ class agent_backend final : public front_end::consul_backend {
 
   agent_driver& agent_;
   const std::string address_;  ///< replaces a loopback caller's address in a request that is forwarded to a replica
+  const bool runs_programs_;
   const api::admission_rules rules_;
 };
 

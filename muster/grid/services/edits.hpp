@@ -17,6 +17,10 @@ inline constexpr std::string_view address_check_id = "machineAddress";
 /// Fails with `not_found` if the edit reports on a check that has no TTL.
 [[nodiscard]] result<void> check_report(const catalog::state& stored, const catalog::service_edit& edit);
 
+/// Whether the edit changes the maintenance or the checks of the agent's host `own`, which apply to all of the host's
+/// instances, including the deployed ones. Reporting that such a check passes does not count.
+[[nodiscard]] bool affects_whole_host(const catalog::service_edit& edit, const catalog::host& own);
+
 /// Whether the edit is a removal. Such an edit has reached its goal if its target does not exist.
 [[nodiscard]] bool is_removal(const catalog::service_edit& edit);
 

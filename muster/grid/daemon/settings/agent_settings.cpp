@@ -38,6 +38,7 @@ result<std::optional<agent_settings>> read_agent_settings(const property_map& pr
                      .https = read_agent_endpoint(reader, "Muster.Agent.Https.Endpoint"),
                      .anonymous_right = reader.text("Muster.Agent.Http.Anonymous"),
                      .requires_token = reader.boolean("Muster.Agent.Http.RequireToken"),
+                     .runs_programs = reader.boolean("Muster.Node.RunsPrograms"),
                      .services = *std::move(services),
                      .definitions_directory = reader.text("Muster.Agent.Services.Directory"),
                      .runs_scripts = reader.boolean("Muster.Agent.Services.ScriptChecks"),

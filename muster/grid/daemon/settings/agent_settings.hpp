@@ -17,6 +17,7 @@ struct agent_settings {
   std::optional<http_settings> https{};
   std::string anonymous_right{};  ///< the access level of callers on other machines that have no token
   bool requires_token{false};     ///< even callers on this machine need a token
+  bool runs_programs{false};      ///< programs can be deployed on this machine
   service_settings services{};
   std::string definitions_directory{};      ///< the directory of service definition files; may be empty
   bool runs_scripts{false};                 ///< service definition files may define script checks
