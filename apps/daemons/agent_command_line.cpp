@@ -60,7 +60,7 @@ void add_agent_options(verb_parser& verb, agent_options& to) {
                 "listens only on loopback.");
   verb.add_flag("--require-token", to.requires_token,
                 "Require a token from all HTTP clients, including those on this machine, and even with --insecure. DNS "
-                "queries need no token.");
+                "queries need no token. On a server agent, this applies to every agent of the grid.");
   verb.add_flag("--run-programs", to.runs_programs,
                 "Allow `muster run` and applications to deploy programs on this machine.");
   verb.add_value(

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 #include "muster/base/ascii.hpp"
+#include "muster/grid/daemon/http/bearer_token.hpp"
 #include "muster/grid/front_end/consul/routes.hpp"
 #include "muster/grid/front_end/grid_tokens.hpp"
 #include "muster/grid/services/edits.hpp"
@@ -30,12 +31,16 @@ std::vector<std::string> topics_of(const consul::query& asked) {
   return {};
 }
 
-api::admission_rules admission_rules_of(const config::agent_settings& settings) {
+api::admission_rules admission_rules_of(const config::agent_settings& settings, const agent_driver& agent) {
   api::host_rules hosts{settings.http.host_names, settings.services.dns.domain, "Muster.Agent.Http.Hosts"};
   hosts.names.insert(hosts.names.end(), {os::host_name(), settings.http.host, settings.address});
   api::admission_rules out{api::front_end_kind::agent, api::parse_right(settings.anonymous_right).value(),
                            std::move(hosts)};
   if (settings.requires_token) out.local = api::right::none;
+  out.grid_requires_token = [&agent] {
+    const auto facts = agent.current()->facts;
+    return facts && facts->requires_token();
+  };
   out.listeners.push_back({settings.http.host, settings.http.port});
   if (settings.https) out.listeners.push_back({settings.https->host, settings.https->port});
   return out;
@@ -47,7 +52,7 @@ agent_backend::agent_backend(agent_driver& agent, const config::agent_settings& 
     : agent_{agent},
       address_{settings.address},
       runs_programs_{settings.runs_programs},
-      rules_{admission_rules_of(settings)} {}
+      rules_{admission_rules_of(settings, agent)} {}
 
 result<std::optional<api::principal>> agent_backend::find_token(std::string_view token) const {
   const auto facts = agent_.current()->facts;
@@ -122,7 +127,7 @@ void agent_backend::edit(const api::credentials& sender, const std::string& /*us
   if (runs_programs_ && services::affects_whole_host(wanted, *agent_.current()->snapshot.local.host)) {
     if (const auto user = judge(sender, api::right::admin); !user) return done(user.error());
   }
-  if (!is_external(wanted)) return agent_.edit(wanted, sender.is_on_this_machine, consul::answer_with(done, wanted));
+  if (!is_external(wanted)) return edit_here(sender, wanted, consul::answer_with(done, wanted));
   // Do not forward a token that is unknown or lacks the right to register. The agent has admitted the caller without
   // it, but the replica would reject it. Also drop the query string, which may hold the token.
   auto admitted = sender;
@@ -131,6 +136,12 @@ void agent_backend::edit(const api::credentials& sender, const std::string& /*us
   if (!owner || owner->right < api::right::register_services) admitted.authorization.clear();
   asked.target.erase(std::min(asked.target.find('?'), asked.target.size()));
   pass_on(admitted, std::move(asked), sink_of(done));
+}
+
+void agent_backend::edit_here(const api::credentials& sender, const catalog::service_edit& wanted,
+                              const agent_driver::edit_done& done) const {
+  const auto given = api::parse_authorization(sender.authorization);
+  agent_.edit(wanted, sender.is_on_this_machine, given ? os::hash_of_token(given->secret) : "", done);
 }
 
 void agent_backend::pass_on(const api::credentials& sender, api::request asked,

@@ -14,11 +14,14 @@ class agent_backend final : public front_end::consul_backend {
  public:
   agent_backend(agent_driver& agent, const config::agent_settings& settings);
 
-  /// Returns the rules that decide which HTTP requests the agent admits. Any thread may call it, as well as `judge` and
-  /// `pass_on`.
+  /// Returns the rules that decide which HTTP requests the agent admits. Any thread may call it, as well as `judge`,
+  /// `pass_on` and `edit_here`.
   [[nodiscard]] const api::admission_rules& rules() const noexcept { return rules_; }
   [[nodiscard]] api::admission judge(const api::credentials& sender, api::right needed) const;
   void pass_on(const api::credentials& sender, api::request asked, const agent_driver::call_sink& sink) const;
+  /// Applies an admitted caller's edit of the instances that this agent owns.
+  void edit_here(const api::credentials& sender, const catalog::service_edit& wanted,
+                 const agent_driver::edit_done& done) const;
 
   void admit(const api::credentials& sender, api::right needed, api::gatekeeper::admission_done done) override;
   [[nodiscard]] api::admission recheck(const api::credentials& sender, const api::principal& /*user*/,

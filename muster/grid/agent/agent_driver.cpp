@@ -104,12 +104,13 @@ void agent_driver::handle_address_lost(bool is_lost) {
   strand_.post([this, is_lost] { machine_.has_lost_address = is_lost; });
 }
 
-void agent_driver::edit(catalog::service_edit wanted, bool is_from_own_machine, const edit_done& done) {
+void agent_driver::edit(catalog::service_edit wanted, bool is_from_own_machine, std::string token_hash,
+                        const edit_done& done) {
   const auto posted = current_guard().admit(wanted, is_from_own_machine).and_then([&] {
-    return strand_.try_post([this, wanted = std::move(wanted), done]() mutable {
+    return strand_.try_post([this, wanted = std::move(wanted), token_hash = std::move(token_hash), done]() mutable {
       const agents::ticket caller{++last_number_};
       edits_.emplace(caller, with_deadline(done));
-      core_->handle_edit(caller, std::move(wanted), os::wall_clock_ms(), strand_.now());
+      core_->handle_edit(caller, std::move(wanted), os::wall_clock_ms(), strand_.now(), token_hash);
     });
   });
   if (!posted) done(posted);

@@ -82,7 +82,7 @@ class agent_driver {
   void handle_address_lost(bool is_lost);
   /// Applies a caller's change to the services registered at this agent. Fails with `permission_denied` for a health
   /// check that the agent may not run, and with the errors of `agent::handle_edit`.
-  void edit(catalog::service_edit wanted, bool is_from_own_machine, const edit_done& done);
+  void edit(catalog::service_edit wanted, bool is_from_own_machine, std::string token_hash, const edit_done& done);
   /// Reads the service definition files again. If one is invalid, nothing changes.
   void reload(const edit_done& done);
   /// Records that a caller reads a topic (usually a service name), so that the agent subscribes to it. Set `is_known`

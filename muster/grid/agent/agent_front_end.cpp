@@ -134,9 +134,7 @@ void agent_front_end::edit(const std::shared_ptr<os::http_exchange>& exchange, c
                            const api::instance_request& wanted) {
   const auto done = front_end::json_responder_of(exchange);
   if (const auto user = backend_.judge(sender, api::right::register_services); !user) return done(user.error());
-  const bool is_own = sender.is_on_this_machine;
-  api::carry_out(
-      wanted, [&agent = agent_, is_own](const auto& one, const auto& next) { agent.edit(one, is_own, next); }, done);
+  api::carry_out(wanted, std::bind_front(&agent_backend::edit_here, &backend_, sender), done);
 }
 
 void agent_front_end::pass_on(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender) {

@@ -99,5 +99,21 @@ TEST(admission, follows_one_table_at_replicas_and_agents) {
   }
 }
 
+TEST(admission, grants_nothing_without_a_token_if_the_grid_requires_one) {
+  using enum api::right;
+  const auto admits = [](api::front_end_kind kind, api::right anonymous, const api::credentials& sender) {
+    const api::admission_rules rules{.kind = kind, .anonymous = anonymous, .grid_requires_token = [] { return true; }};
+    return api::judge(rules, sender, read, find_test_token).admission.has_value();
+  };
+  using enum api::front_end_kind;
+  EXPECT_FALSE(admits(agent, register_services, {.granted = register_services}));
+  EXPECT_FALSE(admits(agent, none, {.authorization = "Bearer wrong", .granted = register_services}));
+  EXPECT_TRUE(admits(agent, none, {.authorization = "Bearer reader"}));
+  EXPECT_TRUE(admits(agent, none, {.granted = register_services, .renews_check = true}));
+  // A replica ignores what an agent has granted, but keeps its own setting.
+  EXPECT_FALSE(admits(replica, none, {.granted = register_services, .renews_check = true}));
+  EXPECT_TRUE(admits(replica, read, {}));
+}
+
 }  // namespace
 }  // namespace muster::front_end

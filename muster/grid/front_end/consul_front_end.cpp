@@ -45,6 +45,7 @@ void consul_front_end::take(const std::shared_ptr<os::http_exchange>& exchange, 
   if (needed == api::right::none) return serve(exchange, sender, /*user=*/{}, *std::move(routed));
   const auto token = routed->token.empty() ? request.header("x-consul-token") : routed->token;
   if (!token.empty()) sender.authorization = fmt::format("Bearer {}", token);
+  sender.renews_check = routed->renews_check;
   backend_.admit(sender, needed,
                  [this, exchange, sender, known = *std::move(routed)](const api::gatekeeper::admission& user) mutable {
                    user ? serve(exchange, sender, *user, std::move(known)) : responder_of(exchange)(user.error());

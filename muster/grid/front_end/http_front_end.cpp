@@ -11,8 +11,9 @@ namespace {
 
 constexpr duration queue_time_max = std::chrono::seconds{10};
 
-api::admission_rules admission_rules_of(const config::registry_settings& settings) {
+api::admission_rules admission_rules_of(const config::registry_settings& settings, const registry::service& service) {
   api::admission_rules out{api::front_end_kind::replica, api::parse_right(settings.access.anonymous_right).value()};
+  out.grid_requires_token = [&service] { return service.current()->requires_token; };
   if (const auto& http = settings.http) {
     out.hosts = {http->host_names, settings.services.dns.domain, "Muster.Registry.Http.Hosts"};
     out.hosts.names.insert(out.hosts.names.end(), {os::host_name(), http->host});
@@ -28,7 +29,7 @@ http_front_end::http_front_end(const std::function<api::backend(executor&)>& bac
       to_master_{std::move(to_master)},
       log_{log},
       tokens_{replica_.settings.access.token_file, log},
-      gatekeeper_{admission_rules_of(replica_.settings),
+      gatekeeper_{admission_rules_of(replica_.settings, replica_.service),
                   {.strand = strand_,
                    .log = log,
                    .find_token = std::bind_front(&http_front_end::owner_of, this),

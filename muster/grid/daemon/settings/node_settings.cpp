@@ -147,6 +147,7 @@ result<node_settings_with_warnings> read_node_settings(const property_map& prope
   if (is_collocated) {
     auto registry = read_registry_settings(for_registry, start);
     if (!registry) return fail(registry.error());
+    registry->settings.services.requires_token = settings->agent && settings->agent->requires_token;
     settings->registry = std::move(registry->settings);
     warnings.insert(warnings.end(), registry->warnings.begin(), registry->warnings.end());
   } else {

@@ -33,6 +33,7 @@ struct service_settings {
   dns_settings dns{};
   bool is_exclusive{false};  ///< keep self-registered instances out of the services that applications deploy
   bool accepts_agents{false};
+  bool requires_token{false};                    ///< the agent in this replica's process requires tokens
   std::chrono::seconds agent_remove_after{600};  ///< how long a silent agent stays listed
   /// Pause the removal of instances while most checks get no answer. Off in an agent, whose checks are local.
   bool pauses_removal{true};

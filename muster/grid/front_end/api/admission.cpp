@@ -32,7 +32,12 @@ verdict judge(const admission_rules& rules, const credentials& sender, right nee
   const bool is_agent = rules.kind == front_end_kind::agent;
   // Cap `granted` at the right to register. It may come from another process, which must not be able to make a sender
   // an administrator.
-  const auto granted = std::max(rules.anonymous, std::min(sender.granted, right::register_services));
+  auto granted = std::max(rules.anonymous, std::min(sender.granted, right::register_services));
+  // A replica overrules an agent that does not know of the requirement. An agent lets a renewal through, because only
+  // its core knows whether the check predates the requirement.
+  if (rules.grid_requires_token() && !(is_agent && sender.renews_check)) {
+    granted = is_agent ? right::none : rules.anonymous;
+  }
   const bool ignores_credentials = sender.authorization.empty() || (is_agent && !sender.foreign_host);
   if (ignores_credentials && granted >= needed) return {principal{"anonymous", granted}};
   if (sender.authorization.empty()) {

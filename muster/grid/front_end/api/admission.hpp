@@ -28,6 +28,8 @@ struct admission_rules {
   /// At an agent, the right of a local sender without credentials.
   right local{right::register_services};
   std::vector<config::host_and_port> listeners{};  ///< the addresses at which an agent serves HTTP and HTTPS
+  /// Whether a server agent requires tokens. No agent then gives a right to a sender without one. Thread-safe.
+  std::function<bool()> grid_requires_token{[] { return false; }};
 };
 
 /// Rejects a cross-origin request from a browser. Otherwise returns the sender with any error about its `Host` header

@@ -47,7 +47,8 @@ struct credentials {
   /// Set if the `Host` header is not an accepted name for this server. The request is then rejected with this error,
   /// unless it has a bearer token. In that case the sender has only that token's right.
   std::optional<error> foreign_host{};
-  bool is_root{false};  ///< the sender has presented the `front_end::root_token` of `replica`
+  bool is_root{false};       ///< the sender has presented the `front_end::root_token` of `replica`
+  bool renews_check{false};  ///< the request may report that a TTL check passes, and can do nothing but report
 };
 
 /// Forwards a request to another replica, usually a change from a slave to the master. It must not block.

@@ -254,6 +254,7 @@ std::expected<routed_request, api::response> route(const api::request& asked, st
   if (row->write == nullptr) {
     out.right = api::right::register_services;
     out.is_reload = row->path == reload_path;
+    out.renews_check = row->edit == renew_check<health::passing> || row->edit == update_check;
     // Restore a slash at the end of the id, which was lost when the path was split into segments.
     if (!given.name.empty() && asked.target.substr(0, asked.target.find('?')).ends_with('/')) given.name += '/';
     if (!out.is_reload) out.edit_from = std::bind_front(row->edit, std::move(given));

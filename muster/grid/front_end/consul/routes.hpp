@@ -21,6 +21,7 @@ struct routed_request {
   /// Builds the edit from the request's body. It is unset for a read.
   std::function<result<catalog::service_edit>(std::string_view body)> edit_from{};
   bool is_reload{false};
+  bool renews_check{false};      ///< the route is one by which a program reports that its TTL check passes
   std::string node_to_forget{};  ///< the node that a `force-leave` request removes
 };
 

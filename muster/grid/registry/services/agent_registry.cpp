@@ -57,9 +57,10 @@ void agent_registry::retire(const std::string& name, std::function<void(const re
 }
 
 void agent_registry::update_facts(const published_state& state) {
-  if (!tokens_.is_same_as(state.view.state.tokens())) {
+  if (!tokens_.is_same_as(state.view.state.tokens()) || facts_.requires_token() != state.requires_token) {
     tokens_ = state.view.state.tokens();
     facts_.tokens = list_of(tokens_);
+    if (state.requires_token) facts_.tokens.insert(facts_.tokens.begin(), agents::anonymous_without_right());
   }
   if (replicas_ == state.replicas && master_name_ == state.master_name) return;
   replicas_ = state.replicas;

@@ -98,6 +98,7 @@ struct published_state {
   bool knows_services{false};
   std::shared_ptr<const services::cluster_state> cluster;  ///< null unless this replica has joined an actor cluster
   bool is_stalled{false};                                  ///< the strand hangs, for example in a disk write
+  bool requires_token{false};                              ///< a server agent of the grid requires tokens
   bool is_migrating{false};                                ///< a migration from IceGrid is in progress
 
   /// Whether this replica is stalled, and another master has taken over.

@@ -116,7 +116,7 @@ void agent::receive(link_id link, to_agent message, instant now) {
                  },
                  [&](replica_summary& counted) { replicas_.handle_replica_summary(link, counted, now); },
                  [&](grid_facts& facts) {
-                   if (is_from_source) facts_ = std::make_shared<const grid_facts>(std::move(facts));
+                   if (is_from_source) take_facts(std::move(facts));
                  },
                  [&](sync_mark& mark) { marks_returned_ = std::max(marks_returned_, mark.number); },
                  [&](http_answer& given) { forwarder_.handle_answer(link, std::move(given), now); },
@@ -130,6 +130,14 @@ void agent::receive(link_id link, to_agent message, instant now) {
                  },
              },
              message);
+}
+
+void agent::take_facts(grid_facts facts) {
+  // A replica without a master may never have met the server agent that requires tokens, so it cannot lift that.
+  if (facts_ && facts_->requires_token() && !facts.requires_token() && !facts.knows_master) {
+    facts.tokens.insert(facts.tokens.begin(), anonymous_without_right());
+  }
+  facts_ = std::make_shared<const grid_facts>(std::move(facts));
 }
 
 void agent::follow_source(instant now) {
@@ -180,7 +188,8 @@ void agent::send(std::vector<link_id> links, const from_agent& message) {
 
 // --- Callers ---
 
-void agent::handle_edit(ticket caller, catalog::service_edit edit, std::int64_t wall_clock_ms, instant now) {
+void agent::handle_edit(ticket caller, catalog::service_edit edit, std::int64_t wall_clock_ms, instant now,
+                        std::string_view token_hash) {
   if (const auto* added = std::get_if<catalog::register_instance>(&edit)) {
     auto as_listed = added->wanted;
     as_listed.caller = local_.shown().host->address;
@@ -189,7 +198,7 @@ void agent::handle_edit(ticket caller, catalog::service_edit edit, std::int64_t 
       return;
     }
   }
-  local_.handle_edit(caller, std::move(edit), wall_clock_ms, now);
+  local_.handle_edit(caller, std::move(edit), token_hash, facts_.get(), wall_clock_ms, now);
 }
 
 result<void> agent::handle_definitions(std::vector<catalog::service_edit> edits, std::int64_t wall_clock_ms,
@@ -208,6 +217,7 @@ void agent::handle_wake(const services::wake_request& wanted) {
 // --- Effects ---
 
 agent::ready agent::poll_ready(std::int64_t wall_clock_ms, instant now) {
+  if (facts_ && published_ && !published_->facts) local_.handle_first_facts(*facts_, wall_clock_ms, now);
   auto local = local_.poll_ready(wall_clock_ms, now);
   ready_.events.append_range(local.events);
   ready_.to_store = std::move(local.to_store);

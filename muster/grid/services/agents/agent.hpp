@@ -54,8 +54,10 @@ class agent {
   /// Applies a caller's edit of the services registered at this agent. Fails if the edit is invalid, cannot be stored,
   /// or uses a name that is reserved for a deployed service. Only the replicas know the reserved ids, so those are not
   /// checked here. The answer waits briefly until the edit is visible at the *source*, the replica from which the agent
-  /// reads. If the source is slow or unreachable, the edit succeeds without that confirmation.
-  void handle_edit(ticket caller, catalog::service_edit edit, std::int64_t wall_clock_ms, instant now);
+  /// reads. If the source is slow or unreachable, the edit succeeds without that confirmation. `token_hash` is empty
+  /// if the caller has sent no token; see `local_services::handle_edit`.
+  void handle_edit(ticket caller, catalog::service_edit edit, std::int64_t wall_clock_ms, instant now,
+                   std::string_view token_hash = {});
   [[nodiscard]] result<void> handle_definitions(std::vector<catalog::service_edit> edits, std::int64_t wall_clock_ms,
                                                 instant now);
   void handle_probe(const services::probe& finished, const services::probe_outcome& outcome, instant now);
@@ -85,6 +87,7 @@ class agent {
   };
 
   void receive(link_id link, to_agent message, instant now);
+  void take_facts(grid_facts facts);
   void follow_source(instant now);
   void report();
   void answer(const std::vector<std::pair<ticket, result<void>>>& answers, instant now);

@@ -54,8 +54,8 @@ class an_agent : public ::testing::Test {
   void hear(link_id link) {
     if (heard_at.insert_or_assign(link, now).second) core.handle_session({event_kind::responsive, link}, now);
   }
-  std::uint64_t edit(catalog::service_edit wanted) {
-    core.handle_edit(ticket{++tickets}, std::move(wanted), /*wall_clock_ms=*/1, now);
+  std::uint64_t edit(catalog::service_edit wanted, std::string_view token_hash = {}) {
+    core.handle_edit(ticket{++tickets}, std::move(wanted), /*wall_clock_ms=*/1, now, token_hash);
     turn();
     return tickets;
   }
@@ -143,6 +143,67 @@ TEST_F(an_agent, does_not_give_a_new_check_the_result_of_the_one_that_it_replace
   core.handle_edit(ticket{++tickets}, catalog::deregister_instance{"web"}, /*wall_clock_ms=*/1, now);
   edit(with_ttl("web"));
   EXPECT_EQ(own("web")->status(), health::passing);
+}
+
+// --- Tokens ---
+
+grid_facts facts_that_require_tokens() {
+  return {.knows_master = true,
+          .tokens = {anonymous_without_right(), {"reader", "read", "a1"}, {"service", "register", "b2"}}};
+}
+
+TEST_F(an_agent, renews_without_a_token_only_what_was_registered_before_tokens_were_required) {
+  connect();
+  receive(grid_facts{.knows_master = true});
+  edit(with_ttl("old"));
+  store();
+  receive(facts_that_require_tokens());
+  edit(with_ttl("new"), "b2");
+  store();
+  const auto is_refused = [&](catalog::service_edit wanted, std::string_view token_hash = {}) {
+    const auto caller = edit(std::move(wanted), token_hash);
+    pass(seconds{1}, {first_link});
+    const auto& outcome = answers.at(caller);
+    return !outcome && outcome.error().code == errc::permission_denied;
+  };
+  EXPECT_FALSE(is_refused(catalog::report_check{"check-old"}));
+  EXPECT_FALSE(is_refused(catalog::report_check{"check-new"}, "b2"));
+  EXPECT_TRUE(is_refused(catalog::report_check{"check-new"}));
+  EXPECT_TRUE(is_refused(catalog::report_check{"check-new"}, "a1"));
+  EXPECT_TRUE(is_refused(catalog::report_check{"check-old", health::critical}));
+  EXPECT_TRUE(is_refused(catalog::deregister_instance{"old"}));
+}
+
+TEST_F(an_agent, drops_what_was_registered_without_a_required_token_before_it_met_a_replica) {
+  ASSERT_TRUE(define({with_ttl("defined")}));
+  edit(with_ttl("anonymous"));
+  edit(with_ttl("guessed"), "c3");
+  edit(with_ttl("entitled"), "b2");
+  edit(catalog::put_check{"entitled", {{.id = "added", .interval_ms = 60'000}}});
+  connect();
+  receive(facts_that_require_tokens());
+  EXPECT_EQ(own("anonymous"), nullptr);
+  EXPECT_EQ(own("guessed"), nullptr);
+  EXPECT_NE(own("defined"), nullptr);
+  ASSERT_NE(own("entitled"), nullptr);
+  EXPECT_EQ(own("entitled")->checks.size(), 1);
+}
+
+TEST_F(an_agent, keeps_an_early_registration_if_tokens_are_required_only_later) {
+  edit(with_ttl("web"));
+  connect();
+  receive(grid_facts{.knows_master = true});
+  receive(facts_that_require_tokens());
+  EXPECT_NE(own("web"), nullptr);
+}
+
+TEST_F(an_agent, stops_requiring_tokens_only_when_a_replica_with_a_master_says_so) {
+  connect();
+  receive(facts_that_require_tokens());
+  receive(grid_facts{.knows_master = false});
+  EXPECT_TRUE(known->facts->requires_token());
+  receive(grid_facts{.knows_master = true});
+  EXPECT_FALSE(known->facts->requires_token());
 }
 
 // --- Files ---

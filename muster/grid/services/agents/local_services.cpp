@@ -9,7 +9,6 @@
 #include "muster/grid/catalog/service_codec.hpp"
 #include "muster/grid/catalog/state_editor.hpp"
 #include "muster/grid/deployment/observation/map_difference.hpp"
-#include "muster/grid/services/agents/messages.hpp"
 #include "muster/grid/services/edits.hpp"
 
 namespace muster::agents {
@@ -22,6 +21,24 @@ constexpr std::size_t waiting_callers_max = 65'536;
 // `registration::caller` and `check_origin::address`. The agent's address is not stored there, because it may change.
 constexpr std::string_view from_caller = "caller";
 constexpr std::string_view from_file = "file";
+/// Replaces `from_caller` while the grid requires tokens.
+constexpr std::string_view from_token_holder = "token";
+/// Replaces `from_caller` until the agent has reached a replica. The hash of the caller's token, if any, is appended.
+constexpr std::string_view from_unverified = "unverified-";
+
+std::string source_of(std::string_view token_hash, const grid_facts* facts) {
+  if (facts == nullptr) return fmt::format("{}{}", from_unverified, token_hash);
+  return std::string{facts->requires_token() ? from_token_holder : from_caller};
+}
+
+/// Whether the edit renews a check that was registered while that needed no token.
+bool renews_check_without_token(const catalog::state& state, const catalog::service_edit& edit) {
+  const auto* report = std::get_if<catalog::report_check>(&edit);
+  const auto* owner = report != nullptr ? state.services().find_owner_of_check(report->id) : nullptr;
+  if (owner == nullptr || report->status != catalog::health::passing) return false;
+  const auto& source = owner->find_check(report->id)->definition.origin.address;
+  return source == from_caller || source == from_unverified;
+}
 
 void put_record(catalog::state& state, catalog::registration record) {
   catalog::state_editor{state}.services().put({std::make_shared<const catalog::registration>(std::move(record))});
@@ -88,9 +105,14 @@ local_services::local_services(catalog::host own, config::service_settings setti
   show_changes();
 }
 
-void local_services::handle_edit(ticket caller, catalog::service_edit edit, std::int64_t wall_clock_ms, instant now) {
+void local_services::handle_edit(ticket caller, catalog::service_edit edit, std::string_view token_hash,
+                                 const grid_facts* facts, std::int64_t wall_clock_ms, instant now) {
   apply_proposals(wall_clock_ms, now);
-  auto admitted = prepare(edit, from_caller).and_then([&] { return services::check_report(current_, edit); });
+  auto admitted =
+      prepare(edit, source_of(token_hash, facts)).and_then([&] { return services::check_report(current_, edit); });
+  if (facts != nullptr && !facts->lets_register(token_hash) && !renews_check_without_token(current_, edit)) {
+    admitted = fail(errc::permission_denied, "this agent requires a token with the right 'register'");
+  }
   const bool needs_disk = !std::holds_alternative<catalog::report_check>(edit);
   if (admitted && needs_disk && waiting_.callers.size() >= waiting_callers_max) {
     admitted = fail(errc::unavailable, "too many changes are waiting for the agent's disk; try again later");
@@ -111,6 +133,20 @@ void local_services::handle_edit(ticket caller, catalog::service_edit edit, std:
     deciding->callers.push_back(caller);
   } else {
     ready_.answers.emplace_back(caller, applied);
+  }
+}
+
+void local_services::handle_first_facts(const grid_facts& facts, std::int64_t wall_clock_ms, instant now) {
+  apply_proposals(wall_clock_ms, now);
+  const auto remove_if_refused = [&](std::string_view source, catalog::service_edit removal) {
+    if (!source.starts_with(from_unverified) || facts.lets_register(source.substr(from_unverified.size()))) return;
+    (void)apply(monitor_.handle_request(std::move(removal), now).value(), wall_clock_ms, now);
+  };
+  for (const auto before = current_; const auto& stored : before.services().instances) {
+    const auto& record = *stored.value.content;
+    remove_if_refused(record.caller, catalog::deregister_instance{stored.name, "the grid requires a valid token"});
+    for (const auto& [check, last] : record.checks)
+      remove_if_refused(check.origin.address, catalog::remove_check{check.id});
   }
 }
 

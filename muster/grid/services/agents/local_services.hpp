@@ -9,6 +9,7 @@
 #include "muster/base/event.hpp"
 #include "muster/base/strong.hpp"
 #include "muster/grid/catalog/state.hpp"
+#include "muster/grid/services/agents/messages.hpp"
 #include "muster/grid/services/monitor.hpp"
 
 namespace muster::agents {
@@ -53,9 +54,16 @@ class local_services {
   /// `own` describes the agent's machine, and must have no checks.
   local_services(catalog::host own, config::service_settings settings, const stored_services& found, instant now);
 
-  /// Applies a caller's edit. The `origin` of each of its checks must be set. Fails like `catalog::apply_at_agent`, or
-  /// with the disk's error.
-  void handle_edit(ticket caller, catalog::service_edit edit, std::int64_t wall_clock_ms, instant now);
+  /// Applies a caller's edit. The `origin` of each of its checks must be set. `facts` is null if the agent has never
+  /// reached a replica. Fails like `catalog::apply_at_agent`, or with the disk's error.
+  ///
+  /// If the grid requires a token that the caller lacks, the edit fails with `permission_denied`. The exception is the
+  /// renewal of a TTL that was registered before the requirement began, so that running programs stay in service.
+  void handle_edit(ticket caller, catalog::service_edit edit, std::string_view token_hash, const grid_facts* facts,
+                   std::int64_t wall_clock_ms, instant now);
+  /// Call it with the first facts that the agent learns. It removes the instances and checks that callers have
+  /// registered until then without a token that the grid requires.
+  void handle_first_facts(const grid_facts& facts, std::int64_t wall_clock_ms, instant now);
   /// Replaces all definitions from files, or fails and changes nothing. Each edit registers an instance or a check.
   [[nodiscard]] result<void> handle_definitions(std::vector<catalog::service_edit> edits, std::int64_t wall_clock_ms,
                                                 instant now);

@@ -1,5 +1,6 @@
 #include "muster/grid/services/agents/messages.hpp"
 
+#include <algorithm>
 #include <utility>
 #include "muster/base/prng.hpp"
 #include "muster/grid/catalog/service_format.hpp"
@@ -55,6 +56,11 @@ result<Message> read_message(byte_view input) {
 }
 
 }  // namespace
+
+bool grid_facts::lets_register(std::string_view token_hash) const {
+  const auto token = std::ranges::find(tokens, token_hash, &catalog::access_token::hash);
+  return !requires_token() || (token != tokens.end() && (token->right == "register" || token->right == "admin"));
+}
 
 bytes encode(const from_agent& message) { return write_message(message); }
 bytes encode(const to_agent& message) { return write_message(message); }

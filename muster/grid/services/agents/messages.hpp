@@ -139,12 +139,20 @@ struct live_agents {
 
 // --- From a replica to the agents that read from it ---
 
+/// The entry that leads `grid_facts::tokens` while the grid requires tokens: a caller without one has no right. No
+/// token has an empty hash, so an agent of 0.9.0 stores the entry and otherwise ignores it.
+[[nodiscard]] inline catalog::access_token anonymous_without_right() { return {.name = "anonymous", .right = "none"}; }
+
 struct grid_facts {
   bool knows_master{false};
   std::string leader{};
   std::vector<std::string> peers{};
   std::vector<catalog::access_token> tokens{};
   std::vector<std::string> arbiter_endpoints{};  ///< the arbiter's URLs
+
+  [[nodiscard]] bool requires_token() const noexcept { return !tokens.empty() && tokens.front().hash.empty(); }
+  /// Whether the grid lets a local caller register. The hash is empty for a caller without a token.
+  [[nodiscard]] bool lets_register(std::string_view token_hash) const;
 
   friend bool operator==(const grid_facts&, const grid_facts&) = default;
 };
