@@ -630,7 +630,8 @@ components:
        description: "A name or a number"}
     restart:
       {name: restart, in: query, schema: {type: boolean},
-       description: "true is --restart of `muster app sync`, and false is --no-restart"}
+       description: "true is --restart of `muster app sync`, and false is --no-restart. Without it, changed servers
+         restart, and the members of a group do so in a rolling update."}
     wait:
       {name: wait, in: query, schema: {type: boolean},
        description: "Answer when the affected servers are active and pass their checks"}
@@ -982,6 +983,7 @@ components:
         restarts: {type: [integer, "null"]}
         crashes: {type: [integer, "null"], description: Unplanned exits since its node last started or reloaded.}
         failing: {type: [boolean, "null"], description: Whether the server has a problem.}
+        outdated: {type: [boolean, "null"], description: Whether its properties have changed since its process started.}
         memory_bytes: {type: [integer, "null"]}
         cpu_s: {type: [number, "null"]}
         last_failure: {oneOf: [{$ref: "#/components/schemas/Failure"}, {type: "null"}]}

@@ -29,9 +29,9 @@ class AppUpdateTest(NodeTest):
     def app(self, verb, *options, status=0):
         return muster("app", verb, self.file, "--locator", self.grid.locator, *options, status=status)
 
-    def test_sync_delivers_properties_and_names_the_servers_that_it_did_not_restart(self):
+    def test_no_restart_delivers_properties_and_names_the_servers_that_it_did_not_restart(self):
         self.write("blue")
-        self.assertIn("servers changed without a restart: a\n", self.app("sync"))
+        self.assertIn("servers changed without a restart: a\n", self.app("sync", "--no-restart"))
         self.assertEqual(self.ask("a.Hello", property_name="Colour"), "blue")
         self.assertEqual(self.admin.getServerPid("a"), self.pid)
 
@@ -63,7 +63,7 @@ class AppUpdateTest(NodeTest):
     def test_restart_restarts_each_server_that_was_started_with_other_properties(self):
         self.write("blue")
         self.assertIn("servers restarted: a\n", self.app("diff", "--restart"))
-        self.app("sync")
+        self.app("sync", "--no-restart")
         self.assertEqual(json.loads(self.app("sync", "--restart", "--json"))["applications"][0]["servers"]["restarted"],
                          ["a"])
         self.assertEqual(self.ask("a.Hello", property_name="Colour"), "blue")
@@ -76,7 +76,7 @@ class AppUpdateTest(NodeTest):
             self.write(extra=f"""<server id="b" exe="{PROGRAMS}/test_server" activation="always">
                 <adapter name="Hello" endpoints="tcp -h 127.0.0.1"/><property name="Value" value="{value}"/>
                 <property name="Ice.Admin.Facets" value="Process"/></server>""")
-            self.app("sync", status=min(number, 1))
+            self.app("sync", "--no-restart", status=min(number, 1))
             self.wait_new_process("b")
 
     def test_a_repeated_sync_fails_also_if_the_node_reconnects_during_the_call(self):
@@ -85,7 +85,7 @@ class AppUpdateTest(NodeTest):
         self.node.suspend()
         serial = self.master.start().health()["serial"]
         with concurrent.futures.ThreadPoolExecutor() as pool:
-            output = pool.submit(self.app, "sync", status=1)
+            output = pool.submit(self.app, "sync", "--no-restart", status=1)
             wait_until(lambda: self.master.health()["serial"] > serial, "the master has stored the change")
             self.node.resume()
         self.assertIn("were not delivered", output.result())
@@ -111,14 +111,15 @@ class AppUpdateTest(NodeTest):
         pid = self.admin.getServerPid("b")
         write("2")
         for _ in range(2):
-            self.assertIn("server 'b': the changed properties were not delivered", self.app("sync", status=1))
-        self.app("sync", "--restart")
+            self.assertIn("server 'b': the changed properties were not delivered",
+                          self.app("sync", "--no-restart", status=1))
+        self.app("sync")
         self.assertNotEqual(self.admin.getServerPid("b"), pid)
 
-    def test_restart_ends_the_failures_of_sync_after_an_undelivered_change_was_reverted(self):
+    def test_a_plain_sync_ends_the_failures_of_no_restart_after_an_undelivered_change_was_reverted(self):
         self.sync_undeliverable("1", "2", "1")
-        self.app("sync", "--restart")
         self.app("sync")
+        self.app("sync", "--no-restart")
 
     def test_a_node_name_that_the_grid_has_never_seen_gets_a_warning_every_time(self):
         self.node.stop()

@@ -153,7 +153,7 @@ class RollingTest(OperatorTest):
             start = path.read_text().index(f'<server id="{holder}"')
             text = path.read_text()
             path.write_text(text[:start] + text[start:].replace('<adapter name="Hello"', adapter, 1))
-            self.update(str(path), "--wait")
+            self.update(str(path), "--wait", "--restart")
         deploy("1", holder="a")
         saved = str(self.grid.scratch / "saved")
         self.muster("backup", "save", saved)

@@ -31,7 +31,8 @@ constexpr auto app_verbs = std::to_array<app_verb_row>({
     {app_verb::sync, "sync", "FILE", "Add the application, or update it if it exists.",
      "shop.xml billing.xml --rolling",
      "If any file is invalid or conflicts with another application, nothing is deployed. Otherwise the files are "
-     "deployed one at a time."},
+     "deployed one at a time. Changed servers restart, and so do servers that run with outdated properties. If several "
+     "members of a replica group or service must restart, the change is a rolling update."},
     {app_verb::update, "update", "FILE", "Replace a deployed application.",
      "shop.xml --no-restart --Ice.Config=admin.conf"},
     {app_verb::remove, "remove", "APP", "Remove applications, and delete their servers' data.", "web --dry-run",
@@ -92,12 +93,11 @@ void add_change_options(verb_parser& verb, app_verb which, app_command_line& lin
     verb.add_flag("--dry-run", line.is_dry_run, "Validate and show the change, without applying it.");
   }
   if (is_update || which == app_verb::diff) {
-    auto* refusal =
-        verb.add_flag("--no-restart", line.refuses_restarts,
-                      "Reject the change if it would restart a server, or remove a server that may be running.");
+    auto* refusal = verb.add_flag("--no-restart", line.refuses_restarts,
+                                  "Give running servers their changed properties without restarting them. Reject the "
+                                  "change if it needs a restart, or removes a server that may be running.");
     verb.add_flag("--restart", line.restarts,
-                  "Also restart every server whose properties have changed since it started, even if an earlier update "
-                  "has already delivered the new values.")
+                  "Restart the affected servers all at once, even if they belong to the same replica group or service.")
         ->excludes(refusal);
     verb.add_flag("--allow-data-loss", line.allows_data_loss,
                   "Allow the change to remove or rename servers and IceBox services, or to move servers to other "

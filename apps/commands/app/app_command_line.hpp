@@ -43,7 +43,7 @@ struct app_command_line {
   bool writes_json{};
   bool is_dry_run{};        ///< only show what would change; set by --dry-run, and by the verb `diff`
   bool refuses_restarts{};  ///< --no-restart: reject a change that would restart or stop a server
-  bool restarts{};          ///< --restart: also restart the servers whose properties have changed
+  bool restarts{};          ///< --restart: restart the affected servers all at once
   bool waits{};             ///< --wait: wait until the affected servers are healthy
   bool rolls{};             ///< --rolling: restart one server at a time
   bool is_forced{};         ///< --force: cancel a running rollout, or let a rollback remove servers

@@ -58,6 +58,25 @@ result<std::vector<planned_change>> plan_changes(const config::app_command_line&
   return changes;
 }
 
+/// Counts the servers that still run with outdated properties as changed, because the change restarts them too.
+void add_outdated_servers(planned_change& change, const grid_connection& grid) {
+  auto& servers = change.servers;
+  if (servers.untouched.empty()) return;
+  const auto listed = grid.call_route("GET", {"servers"}, {{"app", change.name}}).value_or(json::array{});
+  for (const auto& server : listed.as_array()) {
+    const auto id = operate::field(server, "id");
+    if (operate::field(server, "outdated") != "true" || std::erase(servers.untouched, id) == 0) continue;
+    servers.changed.insert(std::ranges::lower_bound(servers.changed, id), id);
+  }
+}
+
+/// Whether the master may make the change as a rolling update. Without `--rolling`, it does so if several members of a
+/// group must restart.
+bool may_roll(const config::app_command_line& line, const planned_change& change) {
+  if (!change.before || line.restarts || line.refuses_restarts || line.is_forced) return false;
+  return line.rolls || change.servers.changed.size() + change.servers.restarted.size() > 1;
+}
+
 /// Whether any node still has servers of this application that the registry does not know.
 bool has_kept_servers(const std::string& application, const grid_connection& grid) {
   const auto is_its_own = [&](const json::value& kept) { return operate::field(kept, "application") == application; };
@@ -178,9 +197,8 @@ std::string find_same_rollout(const config::app_command_line& line, const valid_
 }
 
 result<void> send_rolling_change(const config::app_command_line& line, const planned_change& change,
-                                 registry_access& access) {
+                                 const std::string& id, registry_access& access) {
   const auto& grid = **access.connect();
-  const auto id = operate::new_rollout_id(grid.call_route("GET", {"replicas"}));
   operate::rollout_follower follower{line.properties, {line.program, change.name, id}};
   auto outcome = follower.await_or_join(
       [&] { return with_progress(grid, change.name, [&] { return grid.send(to_catalog_change(change), line, id); }); },
@@ -193,8 +211,11 @@ result<void> send_rolling_change(const config::app_command_line& line, const pla
 /// Sends the change to the registry. `access` must be connected. After a success it is still connected, perhaps to a
 /// new master.
 result<void> send_change(const config::app_command_line& line, const planned_change& change, registry_access& access) {
-  if (line.rolls && change.before != nullptr) return send_rolling_change(line, change, access);
   const auto& grid = **access.connect();
+  if (may_roll(line, change)) {
+    const auto id = operate::new_rollout_id(grid.call_route("GET", {"replicas"}));  // empty at IceGrid's registry
+    if (line.rolls || !id.empty()) return send_rolling_change(line, change, id, access);
+  }
   const auto send = [&] { return grid.send(to_catalog_change(change), line, /*rollout_id=*/{}); };
   auto outcome = line.waits || line.rolls ? with_progress(grid, change.name, send) : send();
   if (!outcome && outcome.error().code == errc::outcome_unknown) {
@@ -203,31 +224,19 @@ result<void> send_change(const config::app_command_line& line, const planned_cha
   return outcome;
 }
 
-/// Returns the process id of each running server that, according to the descriptors, needs no restart for this change.
-std::map<std::string, int> remaining_pids(const descriptor::difference& servers, const grid_connection& grid) {
-  std::map<std::string, int> pids;
-  for (const auto* ids : {&servers.changed, &servers.untouched}) {
-    for (const std::string& id : *ids) {
-      if (const int pid = grid.pid_of(id); pid != 0) pids.emplace(id, pid);
-    }
-  }
-  return pids;
-}
-
-/// Sends the change, unless this is a dry run, and updates its list of restarted servers. With `--restart` or
-/// `--rolling`, it detects restarts by comparing process ids, because only the nodes know which servers still run with
-/// older properties.
+/// Sends the change, unless this is a dry run, and updates its list of restarted servers. It compares process ids to
+/// find out which of the servers with changed properties have restarted.
 result<void> carry_out(const config::app_command_line& line, planned_change& change, registry_access& access) {
   auto& servers = change.servers;
-  const auto pids =
-      line.restarts || line.rolls ? remaining_pids(servers, **access.connect()) : std::map<std::string, int>{};
+  std::map<std::string, int> pids;
+  for (const std::string& id : servers.changed) {
+    if (const int pid = line.refuses_restarts ? 0 : (*access.connect())->pid_of(id); pid != 0) pids.emplace(id, pid);
+  }
   if (auto sent = line.is_dry_run ? result<void>{} : send_change(line, change, access); !sent) return sent;
   const auto& grid = **access.connect();
   for (const auto& [id, pid] : pids) {
-    const bool is_restarted = line.is_dry_run ? std::ranges::count(servers.changed, id) != 0 : grid.pid_of(id) != pid;
-    if (!is_restarted) continue;
+    if (!line.is_dry_run && grid.pid_of(id) == pid) continue;
     std::erase(servers.changed, id);
-    std::erase(servers.untouched, id);
     servers.restarted.insert(std::ranges::lower_bound(servers.restarted, id), id);
   }
   return {};
@@ -287,6 +296,7 @@ void check_rollouts(const config::app_command_line& line, const std::vector<plan
   for (const planned_change& change : changes) {
     const auto* rollout = rollouts.if_contains(api::to_json_text(change.name));
     if (rollout == nullptr) continue;
+    if (may_roll(line, change) && !find_same_rollout(line, *change.after, grid).empty()) continue;  // this is a retry
     const auto found = fmt::format("application '{}' has an unfinished rollout ({})", change.name,
                                    printable(operate::rollout_text(*rollout)));
     const bool needs_force =
@@ -336,6 +346,9 @@ void change_applications(const config::app_command_line& line, report& out) {
   for (valid_file& file : files) api::adopt_defaults_of_ice_38(*file.application, file.expanded, *stored);
   auto changes = plan_changes(line, files, *stored);
   if (!changes) return out.add_error(changes.error());
+  for (planned_change& change : *changes) {
+    if (!line.refuses_restarts) add_outdated_servers(change, grid);
+  }
   check_on_copy(line, *changes, *stored, grid, out);
   if (!out.has_errors()) check_targets(line, *changes, out);
   if (!out.has_errors() && !line.rolls) check_rollouts(line, *changes, grid, out);

@@ -53,7 +53,7 @@ class ice_connection final : public grid_connection {
     if (const auto* addition = std::get_if<catalog::add_application>(&change)) {
       return session.add(*addition->descriptor, wait);
     }
-    const auto policy = line.restarts ? restarts::allowed : restarts::avoided;
+    const auto policy = line.restarts ? restarts::allowed : restarts::staggered;
     return session.sync(*std::get<catalog::sync_application>(change).descriptor,
                         line.refuses_restarts ? restarts::refused : policy, wait,
                         line.is_forced ? running_rollout::ended : running_rollout::spared, rollout_id);

@@ -85,7 +85,7 @@ result<void> check_rolls_running_servers(const restore_step& step, const catalog
   const auto difference = descriptor::difference_of(before, after);
   for (const auto& server : servers->as_array()) {
     const auto id = operate::field(server, "id");
-    const bool stops = std::ranges::count(difference.restarted, id) + std::ranges::count(difference.removed, id) != 0;
+    const bool stops = !std::ranges::contains(difference.untouched, id) || operate::field(server, "outdated") == "true";
     if (!stops || operate::field(server, "state") != "active") continue;
     return fail(errc::conflict, "application '{}': {}; to stop its changed servers all at once, add --allow-down",
                 step.subject, can_roll.error().message);

@@ -71,6 +71,8 @@ result<boost::json::value> send_application(const restore_step& step, const cata
     parameters.emplace_back("stable", to_duration_text(strategy.stable_time));
     if (catalog::check_can_roll(*before->owned, descriptor::expand_application(*sync->descriptor))) {
       parameters.insert(parameters.end(), {{"rolling", "true"}, {"delay", to_duration_text(strategy.delay)}});
+    } else {
+      parameters.emplace_back("restart", "true");
     }
   }
   parameters.insert(parameters.end(), {{"wait", "true"}, {"if-tag", registry::tag_of(before)}});

@@ -64,7 +64,7 @@ function DeployAction({ change, body }: { change: Change; body: string }): React
           Changed servers that run
           <select name="policy">
             <option value="rolling=true">Restart one at a time; roll back if one fails</option>
-            <option value="">Restart only where needed, all at once</option>
+            <option value="">Restart at once, but a group's members one at a time</option>
             <option value="restart=true">Restart all at once</option>
             <option value="restart=false">Restart none; refuse if that is needed</option>
           </select>

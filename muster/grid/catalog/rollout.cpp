@@ -116,7 +116,7 @@ result<void> check_can_roll(const descriptor::contents& before, const descriptor
     if (found == new_holders.end() || found->second == holder) continue;
     return fail(errc::conflict,
                 "this update cannot roll out one server at a time, because {} moves from {} to {}; to update all "
-                "affected servers at once, use `muster app sync` without --rolling",
+                "affected servers at once, use `muster app sync --restart`",
                 name, holder, found->second);
   }
   return {};

@@ -73,7 +73,7 @@ TEST(a_rollout, cannot_pass_an_adapter_to_another_server) {
   ASSERT_FALSE(checked);
   EXPECT_EQ(checked.error().message,
             "this update cannot roll out one server at a time, because the id 'a' moves from server 'a' to server 'b'; "
-            "to update all affected servers at once, use `muster app sync` without --rolling");
+            "to update all affected servers at once, use `muster app sync --restart`");
 }
 
 }  // namespace

@@ -63,6 +63,12 @@ bool process_run::hold_until_identified(const registration& command, const calle
 
 // --- Changed properties ---
 
+bool process_run::is_outdated(const descriptor::server_plan& desired) const {
+  if (!started_plan || !is_running() || needs_restart) return false;
+  if (!delivery.unconfirmed.empty()) return true;
+  return started_plan->communicators != desired.communicators && !property_changes(*started_plan, desired).empty();
+}
+
 void process_run::deliver_properties(const shared_plan& desired) {
   for (const auto& [facet, values] : property_changes(*running_plan, *desired)) {
     for (const auto& [name, value] : values) delivery.unconfirmed[facet][name] = value;

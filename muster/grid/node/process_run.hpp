@@ -95,6 +95,9 @@ struct process_run {
   [[nodiscard]] bool lacks_properties_of(const shared_plan& desired) const noexcept {
     return is_running() && !needs_restart && (running_plan != desired || delivery.repeats);
   }
+  /// Whether the process may use other properties than `desired` has. Delivering them does not end this, because a
+  /// program reads most properties only at its start.
+  [[nodiscard]] bool is_outdated(const descriptor::server_plan& desired) const;
   void deliver_properties(const shared_plan& desired);
   /// Explains why the running process lacks its changed properties; empty if it has them. A process without an
   /// Ice.Admin object cannot receive them, but that is a failure only if `is_strict` is set.

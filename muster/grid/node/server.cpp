@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "muster/base/duration_text.hpp"
+#include "muster/grid/node/protocol/peer_texts.hpp"
 
 namespace muster::grid_node {
 namespace {
@@ -70,8 +71,7 @@ void server::review(bool is_live) {
   if (!installed_.failure.empty()) installed_.plan.reset();
   if (!run_ || !run_->started_plan) return;
   run_->delivery.repeats = !run_->delivery.unconfirmed.empty();
-  const bool may_differ = run_->delivery.repeats || !property_changes(*run_->started_plan, *desired_plan_).empty();
-  if (!is_live && may_differ) require_new_process();
+  if (!is_live && run_->is_outdated(*desired_plan_)) require_new_process();
 }
 
 void server::require_new_process() {
@@ -472,6 +472,9 @@ node_protocol::server_status server::status() const {
   health_.describe(run_, snapshot);
   if (run_ && !history_.start_warning.empty()) {
     snapshot.warning.text.append(snapshot.warning.text.empty() ? "" : "; ").append(history_.start_warning);
+  }
+  if (auto& text = snapshot.warning.text; run_ && run_->is_outdated(*desired_plan_)) {
+    text = fmt::format("{}{}{}", node_protocol::outdated_warning, text.empty() ? "" : "; ", text);
   }
   snapshot.ends = history_.ends;
   snapshot.port = {history_.last_start.port, history_.last_start.more_ports};

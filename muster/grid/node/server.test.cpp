@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "muster/grid/node/property_changes.hpp"
+#include "muster/grid/node/protocol/peer_texts.hpp"
 #include "muster/grid/node/test_node.hpp"
 
 namespace muster::grid_node {
@@ -272,6 +273,35 @@ TEST(update, changed_properties_reach_the_running_server_before_the_assignment_i
   EXPECT_EQ(node.sent<applied>(node.link).size(), 1U);
   node.finish_call();
   EXPECT_EQ(node.sent<applied>(node.link).size(), 2U);
+}
+
+TEST(update, a_server_that_got_its_properties_while_running_is_outdated_until_it_restarts) {
+  test_node node;
+  auto plan = test_plan(activation_mode::always);
+  node.run_server(plan);
+  EXPECT_FALSE(says_server_is_outdated(node.reported().warning));
+  plan.communicators[0].properties = {{"Size", "2"}};
+  node.assign_live(plan);
+  node.finish_call();
+  EXPECT_TRUE(says_server_is_outdated(node.reported().warning));
+  node.ask(stop_server{"s"});
+  node.end_process();
+  node.advance_time(1s);
+  EXPECT_EQ(node.reported().state, server_state::activating);
+  EXPECT_FALSE(says_server_is_outdated(node.reported().warning));
+}
+
+TEST(update, a_server_is_not_outdated_once_it_has_its_first_properties_back) {
+  test_node node;
+  auto plan = test_plan();
+  node.run_server(plan);
+  plan.communicators[0].properties = {{"Size", "2"}};
+  for (const auto& next : {plan, test_plan()}) {
+    node.assign_live(next);
+    EXPECT_TRUE(says_server_is_outdated(node.reported().warning));
+    node.finish_call();
+  }
+  EXPECT_FALSE(says_server_is_outdated(node.reported().warning));
 }
 
 TEST(update, each_service_gets_its_properties_at_the_facet_of_its_communicator) {

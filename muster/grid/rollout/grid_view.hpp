@@ -36,6 +36,7 @@ struct server_view {
   bool serves{false};           ///< it is active, and passes its check
   bool is_starting{false};      ///< the server should run, and has neither become healthy nor failed yet
   bool is_faulty{false};        ///< the grid reports a problem about it
+  bool is_outdated{false};      ///< its process was started with other properties than its descriptor has now
   bool runs_or_fails{false};
   std::int32_t pid{0};
   std::string last_failure{};     ///< why a process last crashed or could not start

@@ -404,6 +404,13 @@ void machine::switch_server() {
 }
 
 void machine::await_server_ready() {
+  // An update restarts a server by changing its descriptor. That does nothing if the server has got this descriptor
+  // earlier, without a restart.
+  const auto server = grid_.server(step_.server);
+  if (is_updating() && server.is_outdated && !server.is_disabled &&
+      server.pid == record_.steps[step_.index].stopped_pid) {
+    return request(phase::restarting, {.what = action::restart, .subjects = {step_.server}});
+  }
   record_.steps[step_.index].begin_test();
   must_await_ready() ? request(phase::awaiting_ready, {.what = action::await_ready, .subjects = {step_.server}})
                      : conclude_step({});

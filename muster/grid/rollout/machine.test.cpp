@@ -21,6 +21,24 @@ TEST_F(rollout_of_two, an_update_replaces_one_server_at_a_time) {
   EXPECT_TRUE(grid_.master->outcome()->completed);
 }
 
+TEST_F(rollout_of_two, an_update_restarts_an_outdated_server_once_even_if_its_descriptor_is_unchanged) {
+  grid_.servers["a"].is_outdated = grid_.servers["b"].is_outdated = true;
+  grid_.unchanged = {"a"};
+  grid_.begin();
+  EXPECT_EQ(grid_.run(),
+            "store 0, check a, withdraw a, store 1, restart a, prove a, "
+            "check b, withdraw b, store 2, prove b, withdraw, commit");
+}
+
+TEST_F(rollout_of_two, a_new_master_does_not_forget_to_restart_an_outdated_server) {
+  grid_.servers["a"].is_outdated = true;
+  grid_.unchanged = {"a"};
+  grid_.begin();
+  grid_.run("restart a");
+  grid_.replace_master();
+  EXPECT_EQ(grid_.run("check b"), "ping a b, review 1, restart a, prove a");
+}
+
 TEST_F(rollout_of_two, a_restart_stores_each_step_first_and_ends_at_its_first_failure) {
   grid_.begin({.kind = catalog::rollout_kind::restart});
   EXPECT_EQ(grid_.run("restart a"), "record 0, check a, withdraw a, record 1");

@@ -23,6 +23,7 @@ class scripted_grid final : public grid_view {
     bool is_withdrawn{false};
     bool is_disabled{false};
     int crashes{0};
+    bool is_outdated{false};  ///< until its next start
   };
 
   /// The servers before and after the rollout.
@@ -93,6 +94,7 @@ class scripted_grid final : public grid_view {
     out.is_disabled = one.is_disabled || node(id) == node_state::drained;
     out.is_faulty = one.starts != 0 && broken.contains(id + std::to_string(one.version));
     out.serves = !out.is_faulty;
+    out.is_outdated = one.is_outdated && one.starts == 0;
     out.pid = 100 + one.starts;
     out.last_failure = one.crashes != 0 ? "it crashed" : "";
     out.last_failure_id = std::to_string(one.crashes);
@@ -116,7 +118,8 @@ class scripted_grid final : public grid_view {
 
   std::map<std::string, process> servers;
   std::map<std::string, node_state> nodes;
-  std::set<std::string> broken;  ///< such as "b2": server `b` cannot start in version 2
+  std::set<std::string> broken;     ///< such as "b2": server `b` cannot start in version 2
+  std::set<std::string> unchanged;  ///< the servers whose descriptor is the same in both versions
   pending_stops other_stops;
   bool has_other_rollout{false};
   bool is_forced{false};
@@ -148,6 +151,7 @@ class scripted_grid final : public grid_view {
       const auto& id = stored->steps[index].server;
       const int previous = changes_.added.contains(id) ? 0 : 1;
       const int version = index < stored->switched ? 2 : previous;
+      if (unchanged.contains(id)) continue;
       if (servers.at(id).version != version) replace_process(id, version);
     }
   }
@@ -158,7 +162,7 @@ class scripted_grid final : public grid_view {
       switch (wanted.what) {
         case action::withdraw: servers.at(id).is_withdrawn = true; break;
         case action::reinstate: servers.at(id).is_withdrawn = false; break;
-        case action::restart: replace_process(id, 1); break;
+        case action::restart: replace_process(id, servers.at(id).version); break;
         case action::await_ready:
           if (!server(id).serves) return fail(errc::conflict, "{} fails", id);
           servers.at(id).is_withdrawn = false;

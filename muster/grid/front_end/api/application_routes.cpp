@@ -65,7 +65,7 @@ result<registry::update_policy> common_policy_of(const call& asked, bool waits, 
   if (!stable_time) return fail(errc::invalid_argument, "'stable' must be a time of up to 24h, such as 30s");
   const auto allows_down = asked.flag("allow-down");
   if (!allows_down) return fail(allows_down.error());
-  registry::update_policy policy{.restarts = registry::restarts::avoided,
+  registry::update_policy policy{.restarts = registry::restarts::staggered,
                                  .is_reviewed = true,
                                  .waits = waits || rolls,
                                  .stable_time = *stable_time,

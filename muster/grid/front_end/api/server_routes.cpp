@@ -7,6 +7,7 @@
 #include "muster/config/number_text.hpp"
 #include "muster/grid/front_end/api/call.hpp"
 #include "muster/grid/node/protocol/message_codec.hpp"
+#include "muster/grid/registry/deploy/server_steps.hpp"
 
 namespace muster::api {
 namespace {
@@ -135,7 +136,7 @@ json::object summarise_server(const call& asked, const descriptor::server_entry&
                    {"uptime_s", nullptr},      {"restarts", nullptr},       {"last_failure", nullptr},
                    {"check_failure", nullptr}, {"started_at", nullptr},     {"withdrawn", false}};
   out["activation"] = text(server.server->activation.empty() ? "manual" : server.server->activation);
-  for (const char* key : {"warning", "memory_bytes", "cpu_s", "crashes", "failing"}) out[key] = nullptr;
+  for (const char* key : {"warning", "memory_bytes", "cpu_s", "crashes", "failing", "outdated"}) out[key] = nullptr;
   const auto* reported = asked.state->nodes.servers.find(server.id);
   if (reported == nullptr) return out;
   const auto& status = reported->status;
@@ -150,6 +151,7 @@ json::object summarise_server(const call& asked, const descriptor::server_entry&
   out["restarts"] = std::max(condition.starts, 1U) - 1;
   out["crashes"] = status.ends.count;
   out["failing"] = !problems::examine_server(*reported).empty();
+  out["outdated"] = registry::is_outdated(*asked.state, server.id);
   if (const auto* usage = asked.state->nodes.usage_of(*reported)) {
     out["memory_bytes"] = usage->memory_bytes;
     out["cpu_s"] = static_cast<double>(usage->processor_ms) / 1000;

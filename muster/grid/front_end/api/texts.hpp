@@ -24,7 +24,8 @@ using muster::to_time_text;
 /// Whether a change request with this URL may wait for servers, and so take as long as a rollout.
 [[nodiscard]] inline bool waits_for_servers(std::string_view target) {
   return target.starts_with("/api/v1/applications/") || target.starts_with("/api/v1/rollouts/") ||
-         target.contains("delay=") || target.contains("stable=") || target.contains("wait=true");
+         target.contains("rollout=") || target.contains("delay=") || target.contains("stable=") ||
+         target.contains("wait=true");
 }
 
 /// The default time for which a server keeps running between its withdrawal from discovery and its restart.

@@ -35,8 +35,12 @@ void answer_description(const session_host& host, const Description& description
 registry::update_policy policy_of(const Ice::Current& current, registry::restarts restarts) {
   const auto found = current.ctx.find(request_context::update);
   if (found == current.ctx.end()) return {restarts};
-  const bool avoids = restarts == registry::restarts::allowed && found->second == request_context::live;
-  registry::update_policy policy{avoids ? registry::restarts::avoided : restarts, /*is_reviewed=*/true};
+  registry::update_policy policy{restarts, /*is_reviewed=*/true};
+  if (restarts == registry::restarts::allowed && found->second != request_context::restart) {
+    policy.restarts =
+        found->second == request_context::live ? registry::restarts::avoided : registry::restarts::staggered;
+  }
+  if (current.ctx.contains(request_context::rollout)) policy.rollout_id = current.ctx.at(request_context::rollout);
   policy.spares_rollout = !current.ctx.contains(request_context::force);
   const auto wait = current.ctx.find(request_context::wait);
   policy.waits = wait != current.ctx.end();
@@ -44,7 +48,6 @@ registry::update_policy policy_of(const Ice::Current& current, registry::restart
   const auto delay = api::parse_delay(wait->second);
   if (!delay) throw IceGrid::DeploymentException{delay.error().message};
   policy.rolling_delay = *delay;
-  if (current.ctx.contains(request_context::rollout)) policy.rollout_id = current.ctx.at(request_context::rollout);
   return policy;
 }
 

@@ -53,12 +53,12 @@ result<std::invoke_result_t<Call>> request_value(const Call& call) {
 }
 
 template <typename Call>
-result<void> request_change(const IceGrid::AdminPrx& admin, const admin_client::waiting& wait, const Call& call) {
+result<void> request_change(const IceGrid::AdminPrx& admin, bool may_wait, const Call& call) {
   try {
-    call(*admin.ice_invocationTimeout(wait ? -1 : deployment_timeout_ms));
+    call(*admin.ice_invocationTimeout(may_wait ? -1 : deployment_timeout_ms));
     return {};
   } catch (const Ice::ConnectionLostException&) {
-    if (wait) {
+    if (may_wait) {
       return fail(errc::outcome_unknown,
                   "the connection to the master was lost, so the change's outcome is unknown; see `muster status`");
     }
@@ -267,15 +267,16 @@ result<std::vector<std::string>> admin_client::seen_nodes() const {
 }
 
 result<void> admin_client::add(const IceGrid::ApplicationDescriptor& descriptor, const waiting& wait) const {
-  return request_change(*admin_, wait, [&](IceGrid::AdminPrx& admin) {
+  return request_change(*admin_, wait.has_value(), [&](IceGrid::AdminPrx& admin) {
     admin.addApplication(descriptor, update_context(request_context::live, wait));
   });
 }
 
 result<void> admin_client::sync(const IceGrid::ApplicationDescriptor& descriptor, restarts policy, const waiting& wait,
                                 running_rollout rollout, const std::string& rollout_id) const {
-  return request_change(*admin_, wait, [&](IceGrid::AdminPrx& admin) {
-    auto context = update_context(policy == restarts::allowed ? request_context::restart : request_context::live, wait);
+  return request_change(*admin_, wait || !rollout_id.empty(), [&](IceGrid::AdminPrx& admin) {
+    auto context =
+        update_context(policy == restarts::staggered ? request_context::staggered : request_context::restart, wait);
     if (!rollout_id.empty()) context[request_context::rollout] = rollout_id;
     if (rollout == running_rollout::ended) context[request_context::force] = "1";
     if (policy == restarts::refused) return admin.syncApplicationWithoutRestart(descriptor, context);
@@ -313,7 +314,7 @@ void admin_client::abort() const {
 }
 
 result<void> admin_client::remove(const std::string& name) const {
-  return request_change(*admin_, /*wait=*/{}, [&](IceGrid::AdminPrx& admin) { admin.removeApplication(name); });
+  return request_change(*admin_, /*may_wait=*/false, [&](IceGrid::AdminPrx& admin) { admin.removeApplication(name); });
 }
 
 }  // namespace muster::ice

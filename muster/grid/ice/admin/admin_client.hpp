@@ -35,8 +35,8 @@ class admin_client {
   /// Whether a change to an application may restart its servers. Whatever the value, Muster's registry fails the change
   /// unless each connected node confirms that the application's servers match the descriptor.
   enum class restarts {
-    allowed,  ///< restarts servers as needed, including those whose properties were changed while they were running
-    avoided,  ///< applies changed properties to a running server, but IceGrid's registry still restarts the server
+    allowed,    ///< restarts servers as needed, including those whose properties were changed while they were running
+    staggered,  ///< like `allowed`, but Muster's registry restarts the members of a group one at a time
     refused,
   };
   /// Whether `sync`, which replaces an application's descriptor, may end that application's unfinished rollout.

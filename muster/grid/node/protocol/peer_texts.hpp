@@ -23,6 +23,13 @@ namespace muster::node_protocol {
 inline constexpr std::string_view on_demand_reason = "its server starts on demand";
 [[nodiscard]] inline bool says_instance_sleeps(std::string_view reason) { return reason == on_demand_reason; }
 
+/// Begins the warning of a server whose process was started with other properties than it should have now. It travels
+/// as a warning, because a replica of 0.9.0 rejects a report with a new field, but shows any warning.
+inline constexpr std::string_view outdated_warning = "it runs with outdated properties until it is restarted";
+[[nodiscard]] inline bool says_server_is_outdated(const check_warning& warning) {
+  return warning.text.starts_with(outdated_warning);
+}
+
 /// Whether a replica has rejected a request because it does not know the route or a parameter.
 [[nodiscard]] bool says_route_is_unknown(std::string_view text);
 

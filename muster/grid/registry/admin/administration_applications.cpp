@@ -84,10 +84,11 @@ void administration::sync_application(const requester& caller, IceGrid::Applicat
   const catalog::sync_application change{.edit = changes_->make_edit_stamp(caller),
                                          .descriptor = share(std::move(application)),
                                          .strategy = policy.strategy};
-  if (!policy.rolling_delay) {
+  const auto chosen = with_staggered_restarts(*ports_.service.current(), *change.descriptor, policy);
+  if (!chosen.rolling_delay) {
     return change_application(caller, change.descriptor->name, change, policy, std::move(answer));
   }
-  rollouts_->update(caller, change.descriptor, policy, answer);
+  rollouts_->update(caller, change.descriptor, chosen, answer);
 }
 
 void administration::update_application(const requester& caller, IceGrid::ApplicationUpdateDescriptor update,

@@ -44,7 +44,7 @@ std::vector<std::string> servers_to_await(const published_state& before, const p
   if (application == nullptr) return {};
   const auto has_changed = [&](const descriptor::server_entry& server) {
     const auto* old_server = before.view.state.find_server(server.id);
-    return old_server == nullptr || old_server->entry != server;
+    return old_server == nullptr || old_server->entry != server || is_outdated(before, server.id);
   };
   const auto& servers = application->owned->servers;
   const bool takes_all = policy.restarts == restarts::allowed || std::ranges::none_of(servers, has_changed);
@@ -140,8 +140,9 @@ void application_changes::begin_change(const application_request& request) {
   // which does not contain the policy.
   const bool has_style = request.kind == change_queue::kind::exclusive;
   if (has_style) {
+    const auto rule = request.policy.restarts;
     ports_.service.nodes().set_update_style({.application = request.application,
-                                             .is_live = request.policy.restarts != restarts::allowed,
+                                             .is_live = rule == restarts::avoided || rule == restarts::refused,
                                              .is_reviewed = request.policy.is_reviewed,
                                              .keeps_data = request.policy.keeps_data});
   }

@@ -1,11 +1,17 @@
 #include "muster/grid/registry/deploy/restart_check.hpp"
 
 #include <algorithm>
+#include <iterator>
+#include <map>
+#include <set>
 #include <string>
 #include <vector>
 
+#include <IceGrid/Descriptor.h>
+
 #include "muster/grid/catalog/apply.hpp"
-#include "muster/grid/catalog/descriptor/difference.hpp"
+#include "muster/grid/catalog/rollback.hpp"
+#include "muster/grid/registry/deploy/server_steps.hpp"
 #include "muster/grid/registry/state/admin_result.hpp"
 
 namespace muster::registry {
@@ -17,7 +23,50 @@ bool is_known_to_be_stopped(const deployment::grid_state& grid, const descriptor
   return report == nullptr || report->status.state == node_protocol::server_state::inactive;
 }
 
+/// Whether two of these servers are running, and belong to the same replica group or deployed service.
+bool has_running_peers(const published_state& state, const descriptor::contents& application,
+                       const std::vector<std::string>& ids) {
+  std::set<std::string_view> running;
+  for (const auto& id : ids) {
+    if (runs_or_fails(state, id)) running.insert(id);
+  }
+  std::map<std::string_view, std::string_view> first_members;
+  const auto has_peer = [&](std::string_view group, std::string_view server) {
+    return !group.empty() && running.contains(server) && first_members.emplace(group, server).first->second != server;
+  };
+  return std::ranges::any_of(application.adapters,
+                             [&](const auto& one) { return has_peer(one.replica_group, one.server); }) ||
+         std::ranges::any_of(application.servers,
+                             [&](const auto& one) { return has_peer(service_name_of(one), one.id); });
+}
+
 }  // namespace
+
+std::vector<std::string> servers_to_restart(const published_state& state, const descriptor::difference& servers) {
+  auto ids = servers.restarted;
+  ids.append_range(servers.changed);
+  std::ranges::copy_if(servers.untouched, std::back_inserter(ids),
+                       [&](const auto& id) { return is_outdated(state, id); });
+  return ids;
+}
+
+update_policy with_staggered_restarts(const published_state& state, const IceGrid::ApplicationDescriptor& target,
+                                      update_policy policy) {
+  if (policy.restarts != restarts::staggered || policy.rolling_delay || !policy.spares_rollout) return policy;
+  const auto* stored = state.view.state.find_application(target.name);
+  if (stored == nullptr || stored->rollout) return policy;
+  const auto after = descriptor::expand_application(target);
+  const auto ids = servers_to_restart(state, descriptor::difference_of(*stored->owned, after));
+  if (!has_running_peers(state, *stored->owned, ids)) return policy;
+  policy.rolling_delay = catalog::update_strategy{}.delay;
+  if (!policy.strategy) policy.strategy = catalog::strategy_of(*stored);  // such a sync does not change the strategy
+  // Like any other sync, this one does not wait for a node that is down. But the same option would also skip a node
+  // whose disk fails, and whose servers would then keep running as they are.
+  policy.allows_down_nodes |=
+      std::ranges::any_of(after.nodes, [&](const auto& node) { return is_down(state, node); }) &&
+      std::ranges::none_of(after.nodes, [&](const auto& node) { return has_failing_disk(state, node); });
+  return policy;
+}
 
 result<void> check_no_restart(const published_state& state, std::string_view application,
                               const catalog::change& change) {

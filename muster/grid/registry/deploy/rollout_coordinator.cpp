@@ -10,6 +10,7 @@
 #include "muster/grid/catalog/descriptor/marshal.hpp"
 #include "muster/grid/catalog/rollback.hpp"
 #include "muster/grid/registry/deploy/hidden_instances.hpp"
+#include "muster/grid/registry/deploy/restart_check.hpp"
 #include "muster/grid/registry/deploy/rollout_driver.hpp"
 
 namespace muster::registry {
@@ -60,8 +61,7 @@ result<rollout::record> plan_update(rollout_coordinator& owner, const service& r
   record.revision = before.info->revision;
   const auto difference = descriptor::difference_of(*before.owned, new_contents);
   auto ids = difference.added;
-  ids.append_range(difference.restarted);
-  ids.append_range(difference.changed);
+  ids.append_range(servers_to_restart(*state, difference));
   const rollout_view grid{owner, target.get()};
   auto planned = rollout::plan(std::move(record), ids, grid);
   const auto found = planned ? rollout::predict_obstacle(*planned, grid.changes(), grid) : std::nullopt;

@@ -62,6 +62,7 @@ rollout::server_view rollout_view::server(const std::string& id) const {
   out.is_faulty = !problems::examine_server(*reported).empty();
   out.is_starting = !out.serves && !out.is_faulty && !out.is_disabled && !is_down(*state, reported->node) &&
                     registry::should_run(*state, id, /*was_running=*/status.pid != 0, /*is_wanted=*/false);
+  out.is_outdated = is_outdated(*state, id);
   out.runs_or_fails = runs_or_fails(*state, id);
   out.pid = status.pid;
   out.last_failure = status.condition.last_failure.cause;

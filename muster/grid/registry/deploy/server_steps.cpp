@@ -1,5 +1,6 @@
 #include "muster/grid/registry/deploy/server_steps.hpp"
 #include "muster/grid/catalog/descriptor/plan.hpp"
+#include "muster/grid/node/protocol/peer_texts.hpp"
 
 #include <algorithm>
 #include <memory>
@@ -89,6 +90,11 @@ bool serves(const published_state& state, const std::string& server) {
   const auto& status = reported->status;
   return status.state == node_protocol::server_state::active && !status.condition.awaits_check &&
          status.condition.check_failure.empty();
+}
+
+bool is_outdated(const published_state& state, const std::string& server) {
+  const auto* reported = state.nodes.servers.find(server);
+  return reported != nullptr && node_protocol::says_server_is_outdated(reported->status.warning);
 }
 
 std::string_view service_name_of(const descriptor::server_entry& server) {

@@ -16,6 +16,8 @@ namespace muster::registry {
 [[nodiscard]] bool runs_or_fails(const published_state& state, const std::string& server);
 /// Whether the server is active on a node that is up, and passes its check.
 [[nodiscard]] bool serves(const published_state& state, const std::string& server);
+/// Whether the server's process was started with other properties than its descriptor has now.
+[[nodiscard]] bool is_outdated(const published_state& state, const std::string& server);
 /// Whether the server is in a replica group, or is an instance of a deployed service.
 [[nodiscard]] bool is_member(const published_state& state, const std::string& server);
 /// Returns the server's `Muster.Service.Name`, which is empty unless the server is an instance of a deployed service.

@@ -13,15 +13,16 @@ namespace muster::registry {
 
 /// Whether a change of an application stops servers.
 enum class restarts : std::uint8_t {
-  allowed,  ///< a server restarts even if only its properties change
-  avoided,  ///< if only a server's properties change, it keeps running and gets the new values
-  refused,  ///< like `avoided`, but a change that would stop a server is refused (restart_check.hpp)
+  allowed,    ///< a server restarts even if only its properties change
+  staggered,  ///< like `allowed`, but the members of a group restart one at a time (restart_check.hpp)
+  avoided,    ///< if only a server's properties change, it keeps running and gets the new values
+  refused,    ///< like `avoided`, but a change that would stop a server is refused (restart_check.hpp)
 };
 
 struct update_policy {
   registry::restarts restarts{restarts::allowed};
   /// If true, the change fails unless each connected node confirms that all of the application's servers match the
-  /// descriptor. With `restarts::allowed`, that includes the properties with which their processes were started.
+  /// descriptor. With `allowed` and `staggered`, that includes the properties with which their processes were started.
   bool is_reviewed{false};
   /// If true, adding or syncing an application fails unless the affected servers that should run become active and pass
   /// their checks.
