@@ -10,6 +10,7 @@
  * - The record has no version. Versions never repeat, so a successful write cancels all other writes in flight.
  * - A write that is based on a stale read fails, so reading the record and sending a write are one step.
  * - A claim may take effect at any moment, so it needs no state while it is in flight.
+ * - The record has no lines "idle" and "challenged". They only delay claims, and a slave may claim at any moment.
  * - Sessions have no state. A slave may follow any master whose term is not lower than its own.
  * - A master learns at once what a slave has stored, but may act on it at any later time.
  */
@@ -59,6 +60,7 @@
 #define rule6_new_disk_id            12
 #define rule7_await_acknowledgements 13
 #define rule7_leadership_check       14
+#define rule8_change_after_timeout   15
 #ifndef DROP
 #define DROP nothing
 #endif
@@ -162,10 +164,10 @@ inline apply_late_renewal() {
   }
 }
 
-/* A slave tests whether the arbiter accepts writes, or an operator pauses failover. */
+/* A slave challenges an idle record or tests whether the arbiter accepts writes, or an operator pauses failover. */
 inline rewrite_record() {
   d_step { renewal.listed || late_renewal.listed ->
-    printf("- a slave writes the record back unchanged\n");
+    printf("- a slave writes the record back with the same list\n");
     cancel_writes()
   }
 }
@@ -210,7 +212,7 @@ inline acknowledge(m) {
   }
 }
 
-/* --- Renewals and claims: rules 1 to 3 -------------------------------------------------------------------------- */
+/* --- Renewals and claims: rules 1 to 3 and 8 -------------------------------------------------------------------- */
 
 #define IS_CALLING(m) (r[m].reply || (holder == m && renewal.listed))
 #define LISTABLE(m) (SLAVES_AT(m, (OBEYS(rule2_has_acknowledged) -> r[m].acknowledged : 0)) & \
@@ -230,6 +232,16 @@ inline renew(m, slaves) {
     printf("- %d sends a renewal with serial %d and the list", m, renewal.serial);
     print_if_listed(0); print_if_listed(1); print_if_listed(2); print_if_listed(3);
     printf("\n")
+  }
+}
+
+/* An empty renewal keeps the version, so it cancels no write. The code sends one only directly after a confirmed
+ * renewal, which has cancelled all earlier writes. The model allows it whenever no write is in flight. */
+inline renew_empty(m) {
+  d_step { IS_HOLDER(m) && !IS_CALLING(m) && (!late_renewal.listed || !OBEYS(rule8_change_after_timeout)) &&
+           SUBSET(record.listed, r[m].awaited | ONLY(m)) ->
+    printf("- the arbiter accepts an empty renewal of %d\n", m);
+    r[m].reply = record.listed
   }
 }
 
@@ -343,8 +355,8 @@ inline answer_early(m) {
   }
 }
 
-/* The model tracks only a request that must never be answered. A later renewal cannot end this leadership check:
- * by the invariant, a master that lacks a promised change is not the holder. */
+/* The model tracks only a request that must never be answered. A later renewal, even an empty one, cannot end this
+ * leadership check: by the invariant, a master that lacks a promised change is not the holder. */
 inline begin_stale_leadership_check(m) {
   d_step { r[m].role == MASTER && stale_master == NO_DISK && !SUBSET(promised, r[m].log) ->
     printf("- %d gets a request while it lacks an acknowledged change\n", m);
@@ -372,6 +384,7 @@ proctype replica(byte self, a, b, c) {
   :: renew(self, 0)
   :: renew(self, 1 << a) :: renew(self, 1 << b) :: renew(self, 1 << c)
   :: renew(self, 1 << a | 1 << b) :: renew(self, 1 << a | 1 << c) :: renew(self, 1 << b | 1 << c)
+  :: renew_empty(self)
   :: claim(self)
   :: receive_reply(self)
   :: time_out(self)

@@ -19,6 +19,9 @@ namespace muster::arbiter {
 /// calls have delayed it by one `timeout` for each endpoint. Other failures are `unavailable`, `conflict` and, if a
 /// write may have arrived, `outcome_unknown`. The same fault gives the same message, which contains no secret.
 ///
+/// A write of the value that the record already has fails like any other write. But in etcd it keeps the version and
+/// adds no revision, so it does not invalidate other writes that are in flight.
+///
 /// `lease` is how long the caller can work without an answer. After a failure, the next call waits as `call_backoff`
 /// decides, which is always less than that.
 ///

@@ -55,9 +55,12 @@ class etcd_back_end final : public back_end {
     const auto expect = [&](const char* target, const char* field, const std::string& expected) {
       conditions.push_back(json::object{{"key", key_}, {"target", target}, {"result", "EQUAL"}, {field, expected}});
     };
-    if (current.content.version.empty()) {
-      expect("CREATE", "create_revision", "0");
-    } else {
+    // etcd would add a revision even for an unchanged value, so such a write gets conditions that contradict each
+    // other. etcd checks its quota and the user's permission to write before it evaluates them.
+    const bool exists = !current.content.version.empty();
+    const bool is_unchanged = exists && value == current.content.value;
+    if (!exists || is_unchanged) expect("CREATE", "create_revision", "0");
+    if (exists) {
       expect("MOD", "mod_revision", current.precondition);
       expect("VALUE", "value", to_base64(current.content.value));
     }
@@ -65,6 +68,9 @@ class etcd_back_end final : public back_end {
     writes.push_back(json::object{{"request_put", json::object{{"key", key_}, {"value", to_base64(value)}}}});
     const auto response = post_as_user("/v3/kv/txn", {{"compare", conditions}, {"success", writes}});
     if (!response) return fail(response.error());
+    if (is_unchanged) {
+      if (auto found = read(); !found || found->content == current.content) return found;
+    }
     if (response->at("/succeeded") != json::value(true)) {
       return fail(errc::conflict, "cannot write to the arbiter, because the record has changed since it was read");
     }

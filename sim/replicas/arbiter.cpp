@@ -47,6 +47,7 @@ result<arbiter::record> simulated_arbiter::apply(const caller& from, const arbit
     return arbiter::record{stored_.version, with_slaves(stored_.value, {from.listing.name})};
   }
   if (request.replacement->version != stored_.version) return fail(errc::conflict, "the record has changed");
+  if (*request.replacement == stored_) return stored_;  // as in etcd, the version stays
   arbiter::record written{std::to_string(++writes_), request.replacement->value};
   stored_ = written;
   if (defect_ == sabotage::lists_early) stored_.value = with_slaves(stored_.value, from.connected_slaves);

@@ -45,6 +45,7 @@ class simulated_arbiter {
   void call(const caller& from, arbiter::request request, const arbiter::port::answer& done);
 
   [[nodiscard]] std::optional<replication::grid_record> record() const;
+  [[nodiscard]] std::uint64_t revisions() const noexcept { return writes_; }
   /// Whether this request, if it were applied now, would end a pause of failover.
   [[nodiscard]] bool would_end_pause(const arbiter::request& request) const;
 

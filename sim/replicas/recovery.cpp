@@ -58,7 +58,7 @@ bool recovery::run_with_arbiter() {
     cluster_.checks().on_violation(fmt::format("the grid has not recovered: {}", describe_replicas()));
   }
   constexpr std::array last_trials{&recovery::check_handover, &recovery::check_arbiter_without_writes,
-                                   &recovery::check_full_disk};
+                                   &recovery::check_full_disk, &recovery::check_idle_grid};
   if (cluster_.checks().violation().empty()) (this->*last_trials.at(cluster_.random().below(last_trials.size())))();
   if (cluster_.checks().violation().empty()) check_change_succeeds();
   return !needs_operator;
@@ -152,6 +152,31 @@ void recovery::check_arbiter_without_writes() {
   static_cast<void>(wait_until([] { return false; }, 2 * timeout));
   if (sessions() == sessions_before && has_converged()) return;
   cluster_.checks().on_violation("a slave has left because the arbiter refused writes");
+}
+
+void recovery::check_idle_grid() {
+  const auto& options = cluster_.settings().options;
+  const auto pass = [this](duration time) { static_cast<void>(wait_until([] { return false; }, time)); };
+  pass(round_timeout);
+  const auto revisions = cluster_.arbiter().revisions();
+  pass(round_timeout);
+  if (options.may_idle && cluster_.arbiter().revisions() != revisions) {
+    return cluster_.checks().on_violation("an idle grid has added revisions to the arbiter");
+  }
+  const node_index failed = master_;
+  if (cluster_.random().chance(1, 2)) {
+    cluster_.at(failed).pause();
+  } else {
+    cluster_.arbiter().set_fault(failed, simulated_arbiter::fault::unreachable);
+  }
+  // A call to the arbiter takes a second to fail, and a slave that is a last choice waits for two more timeouts.
+  const duration bound = 4 * options.takeover_timeout + 2 * options.heartbeat_interval + seconds{2};
+  const auto has_moved = [&] { return cluster_.arbiter().record()->holder.name != cluster_.at(failed).name(); };
+  const bool has_worked = wait_until(has_moved, bound);
+  heal();
+  if (!has_worked || !wait_until([this] { return has_converged_on_holder(); }, 3 * round_timeout)) {
+    cluster_.checks().on_violation(fmt::format("an idle master was not replaced: {}", describe_replicas()));
+  }
 }
 
 void recovery::check_full_disk() {

@@ -48,6 +48,8 @@ class recovery {
   void check_handover();
   /// While the arbiter refuses writes, no slave leaves the master, and changes succeed.
   void check_arbiter_without_writes();
+  /// An idle grid adds no revisions to the arbiter, and still replaces a master that hangs or loses the arbiter.
+  void check_idle_grid();
   /// The role leaves a master whose disk is full.
   void check_full_disk();
   [[nodiscard]] std::string describe_replicas();

@@ -12,6 +12,11 @@ run_outcome run_seed(std::uint64_t seed, const run_options& options) {
   prng random{seed};
   scenario settings = scenario::from_seed(random, options.is_long);
   if (options.has_arbiter) settings.add_arbiter(random);
+  // Every fourth seed renews periodically, as with Kubernetes. In another one, the master switches between the two
+  // modes at random, as if a replica of 0.9.0 came and went.
+  settings.options.may_idle = seed % 4 != 0;
+  bool has_old_replicas = seed % 4 == 1;
+  settings.options.do_replicas_run = [&](release) { return !has_old_replicas || random.chance(2, 3); };
   prng command_random{~seed};  // so that a seed without commands keeps its run
   if (options.defect == sabotage::none && options.has_commands) settings.add_commands(command_random);
   trace log{options.trace};
@@ -33,6 +38,7 @@ run_outcome run_seed(std::uint64_t seed, const run_options& options) {
   while (simulation.clock().now() < faults_end && simulation.step()) {
   }
   faults.end();
+  has_old_replicas = false;
   simulation.end_calls();
   bool must_keep_confirmed = settings.policy == operator_policy::careful;
   if (simulation.checks().violation().empty()) {

@@ -7,7 +7,8 @@ from pathlib import Path
 from support import objects
 from support.descriptors import application, server
 from support.grid import MUSTER, wait_until
-from support.takeover import PATIENT, TakeoverTest
+from support.takeover import HASTY, KEY, PATIENT, TakeoverTest
+from test_idle_etcd import revision_of, wait_idle
 from test_local_locator import repeating
 from test_upgrade import RELEASED, wait_same_digest
 
@@ -36,6 +37,27 @@ class MixedReplicasTest(TakeoverTest):
             self.assertEqual(self.settle(), [slave])
             self.wait_progress()
             master, slave = self.start_all()
+
+    def test_the_master_renews_the_record_while_a_downgraded_slave_is_known_but_not_for_an_old_node(self):
+        self.found(HASTY, "ab")
+        self.command("pause")
+        master, slave = self.settle()
+        wait_idle(self.etcd)
+        slave.stop()
+        slave.program = RELEASED
+        self.start_all()
+        self.command("resume")
+        revision = revision_of(self.etcd)
+        wait_until(lambda: revision_of(self.etcd) > revision + 10, "the master renews the record")
+        self.assertNotIn("idle", self.etcd.get(KEY))
+        self.assertEqual(self.listed()[0], master.name)
+        node = self.grid.add_node("node1")
+        node.command = [RELEASED, "node"]
+        node.start()
+        slave.stop()
+        slave.program = MUSTER
+        self.start_all()
+        wait_idle(self.etcd)
 
 
 class CallersTest(TakeoverTest):

@@ -81,6 +81,12 @@ result<std::unique_ptr<service>> service::make(service_options options, const po
   options.replication.has_arbiter = dependencies.arbiter != nullptr;
   options.nodes.replica_name = options.replication.name;
   std::unique_ptr<service> instance{new service{options, dependencies, seed}};
+  options.replication.do_replicas_run = [&publisher = instance->publisher_](release needed) {
+    // Ask as a master, which includes the slaves that are down. Leave out the nodes, which never read the record.
+    published_state without_nodes;
+    without_nodes.accepts_changes = true;
+    return publisher.directory().check_all_run(needed, without_nodes).has_value();
+  };
   if (auto loaded = instance->load(options.replication); !loaded) return fail(std::move(loaded).error());
   return instance;
 }

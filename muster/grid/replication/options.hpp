@@ -10,6 +10,7 @@
 
 #include "muster/base/bytes.hpp"
 #include "muster/base/instant.hpp"
+#include "muster/base/release.hpp"
 #include "muster/grid/replication/protocol/message_codec.hpp"
 #include "muster/grid/replication/protocol/messages.hpp"
 
@@ -42,6 +43,11 @@ struct options {
   /// Whether an arbiter (etcd or Kubernetes) decides who is master. If so, the replica starts as a slave, whatever its
   /// `role`.
   bool has_arbiter{false};
+  /// Whether the master may stop changing the arbiter's record while it has nothing new to write; see `renewal_mode`.
+  /// It does so only while `do_replicas_run` confirms that all replicas understand such a record.
+  bool may_idle{false};
+  /// Returns whether all other replicas run at least this release. Required with `may_idle`.
+  std::function<bool(release needed)> do_replicas_run{};
   /// The configured endpoints of the grid's replicas. An empty replica bootstraps a grid only after each of them has
   /// answered, unless the bootstrap is forced. An empty replica that starts in the role `master` does not require their
   /// answers. Unless the list is empty, `replica::handle_locators` replaces it with the resolved addresses.
@@ -63,7 +69,7 @@ struct options {
 
   // Time limits and intervals.
 
-  /// A slave takes over when the arbiter's record has not changed for this long. The master renews the record five
+  /// A slave takes over when the master has shown no sign of life for this long. The master renews the record five
   /// times within this timeout.
   duration takeover_timeout{std::chrono::seconds{5}};
   /// The timeout for each step of a switchover: until the successor has all changes, and until it serves.

@@ -249,6 +249,8 @@ class cluster {
   /// Called each time that a batch of a replica's effects has been performed.
   std::function<void(node&)> after_effects;
   std::function<void(node&, const completion&)> on_answer;
+  /// Executes a node's call to the arbiter, a millisecond after it began. If it is not set, calls get no answer.
+  std::function<result<arbiter::record>(const std::string& caller, const arbiter::request&)> serve_arbiter;
 
  private:
   struct packet {
@@ -285,6 +287,7 @@ class cluster {
       }
       if (effects.replicas) target.replicas = *effects.replicas;
       if (effects.discovery) ask_all(target, *effects.discovery);
+      if (effects.arbiter_call && serve_arbiter) call_arbiter(target, *effects.arbiter_call);
       if (effects.tail) {
         target.tails.push_back(*effects.tail);
         target.replica->handle_tail_saved("/tmp/" + effects.tail->suggested_name, now_);
@@ -300,6 +303,14 @@ class cluster {
       }
       if (after_effects) after_effects(target);
     }
+  }
+
+  void call_arbiter(node& target, const arbiter::request& request) {
+    timers_.emplace_back(now_ + std::chrono::milliseconds{1}, [this, &target, request, process = target.process] {
+      const auto reply = serve_arbiter(target.name, request);
+      if (target.process != process) return;
+      deliver(target, [this, &target, reply] { target.replica->handle_arbiter_answer(reply, now_); });
+    });
   }
 
   void store(node& target, commit step) {

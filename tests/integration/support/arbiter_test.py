@@ -74,6 +74,8 @@ class PortTests:
             records.append(self.port().replace(records[-1], value))
             self.assertEqual(reader.read(), records[-1])
             self.assertEqual(self.arbiter.get(self.key), value)
+        if self.arbiter.settings["kind"] == "etcd":  # which keeps the version if the value is the same
+            self.assertEqual(records.pop(2), records[1])
         self.assertEqual(len({record["version"] for record in records}), len(records))
 
     def test_a_write_to_an_old_version_is_a_conflict(self):
@@ -81,12 +83,14 @@ class PortTests:
         old = port.replace(MISSING, "old")
         self.arbiter.put(self.key, "new")
         for client, expected in ((port, old), (port, MISSING), (self.port(), old)):
-            self.assertEqual(client.replace(expected, "late")["error"], "conflict")
+            for value in ("old", "late"):
+                self.assertEqual(client.replace(expected, value)["error"], "conflict")
         self.assertEqual(self.arbiter.get(self.key), "new")
 
     def test_a_write_does_not_bring_back_a_deleted_record(self):
         port = self.port()
         old = port.replace(MISSING, "old")
         self.arbiter.delete(self.key)
-        self.assertEqual(port.replace(old, "late")["error"], "conflict")
+        for value in ("old", "late"):
+            self.assertEqual(port.replace(old, value)["error"], "conflict")
         self.assertEqual(port.read(), MISSING)

@@ -47,6 +47,8 @@ replication::options to_replication_options(const config::registry_settings& set
   // With an arbiter, pause only briefly between searches for replicas, because a bootstrap or a promotion has to wait
   // until a search has ended.
   if (!settings.arbiter.kind.empty()) options.retry_delay_max = std::chrono::seconds{1};
+  // Kubernetes compacts its history itself, and its tools take a Lease that is not renewed for abandoned.
+  options.may_idle = settings.arbiter.kind == "etcd";
   options.record_removal = how_to_delete_record(settings.arbiter);
   return options;
 }

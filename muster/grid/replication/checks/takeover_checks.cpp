@@ -16,6 +16,7 @@ listed_replica listing_of(const self_description& replica) { return {replica.nam
 claim succeed_holder(const candidacy& slave, std::string reason, prng& random) {
   grid_record next = *slave.record;
   next.term = term::begun_by(term_origin::takeover, next.term.number + 1, random);
+  next.mode = renewal_mode::periodic;
   next.slaves.push_back(std::exchange(next.holder, listing_of(slave.self)));
   std::erase_if(next.slaves,
                 [&](const listed_replica& other) { return other == next.holder || next.is_bootstrapping; });

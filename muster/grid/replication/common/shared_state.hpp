@@ -52,6 +52,9 @@ struct process_memory {
   std::uint64_t last_open_attempt{0};
   std::optional<std::string> last_master;  ///< the last master that this process has followed
   instant last_contact{instant::min()};    ///< when a master last counted this replica as active
+  /// Equals `last_contact`, unless that master said that it cannot use the arbiter. It is then the earliest time.
+  instant last_sound_contact{instant::min()};
+  bool lacks_arbiter{false};  ///< this replica's calls to the arbiter fail
   instant ignores_full_disk_until{instant::min()};
   /// The id of the empty database that this replica gave up when it returned to its former grid. It is remembered so
   /// that another wiped replica, which may still have that database, cannot make this replica switch back.

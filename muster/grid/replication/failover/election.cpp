@@ -11,6 +11,7 @@ election::election(shared_state& shared, record_watch& arbiter, follower& own_fo
       arbiter_{arbiter},
       follower_{own_follower},
       backoff_end_{backoff_end},
+      challenge_not_before_{backoff_end},
       // Wait before a bootstrap: a replica with data may be starting too, and cannot be found until it serves.
       bootstrap_not_before_{now + 2 * shared.options.startup_search_timeout} {
   // Do not connect to a master until the arbiter's record is read, because the record reveals a rolled-back disk. The
@@ -31,11 +32,29 @@ void election::fail_promotion(error cause) {
 void election::advance(instant now) {
   is_partitioned_ = partition_.is_out_of_reach(shared_.memory.last_contact, now);
   if (follower_.master_peer() || !search_end_before_call_) last_followed_at_ = now;
+  if (now >= challenge_due()) {
+    grid_record next = *arbiter_.record();
+    next.mode = renewal_mode::challenged;
+    challenge_call_ = own_call_ = arbiter_.call_verbatim(next, now);
+  }
   if (arbiter_.is_calling() || (now < arbiter_.call_due() && follower_.search_end() == search_end_before_call_)) return;
   search_end_before_call_ = follower_.search_end();
   furthest_before_call_ = arbiter_.furthest_history();
   term_before_call_ = shared_.history().terms.current();
   own_call_ = arbiter_.call(std::nullopt, now);
+}
+
+// An idle record does not show whether its holder is alive and can write. A slave that needs to know challenges it.
+instant election::challenge_due() const {
+  const auto& record = arbiter_.record();
+  if (arbiter_.last_success() != record_watch::news::read || !record || record->mode != renewal_mode::idle ||
+      (shared_.history().has_database() && record->database != shared_.history().database)) {
+    return instant_never;
+  }
+  // A rejoin waits until the master has written, and only a change of the record ends the fault of a failed write.
+  const auto* const rejoin = shared_.operation.get<operations::rejoin>();
+  if (arbiter_.has_failed_to_write() || (rejoin != nullptr && !arbiter_.has_changed_since(rejoin->began_at))) return {};
+  return std::max(challenge_not_before_, shared_.memory.last_sound_contact + 2 * shared_.options.heartbeat_interval);
 }
 
 std::optional<won_claim> election::handle_answer(record_watch::news news, instant now) {
@@ -45,6 +64,11 @@ std::optional<won_claim> election::handle_answer(record_watch::news news, instan
   if (auto sent = std::exchange(claim_, std::nullopt)) {
     if (news == written) return won_claim{*std::move(sent), own_call_, arbiter_.called_at()};
     follower_.start(now);
+  }
+  if (news == written && own_call_ == challenge_call_) {
+    // With this pause, a slave that stays partitioned causes no more writes than periodic renewals would.
+    challenge_not_before_ = now + shared_.options.takeover_timeout * 2 / 5;
+    arbiter_.call_soon();
   }
   if (news == conflict || news == failed) probe_.reset();
   if (news == failed) fail_promotion(arbiter_.last_failure());
@@ -112,7 +136,7 @@ void election::consider_claim(instant now) {
                               .others = follower_.replicas_without_master(),
                               .furthest = furthest_before_call_,
                               .reason = is_automatic ? election_reason::none : promotion->reason,
-                              .is_expired = is_probe_unanswered || arbiter_.is_unchanged_for(timeout),
+                              .is_expired = is_probe_unanswered || arbiter_.is_expired(),
                               .has_seen_master_exit = follower_.has_seen_master_exit(),
                               .may_bootstrap = has_searched_enough && !shared_.emptiness.replica_with_data(now),
                               .has_stranded_quorum = has_stranded_quorum(now),

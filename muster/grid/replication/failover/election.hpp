@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <optional>
 
 #include "muster/grid/replication/checks/takeover_checks.hpp"
@@ -16,8 +17,9 @@ struct won_claim {
   instant called_at{};
 };
 
-/// A slave's part in leader election (docs/internals/protocols/takeover.md). It reads the arbiter's record, and claims
-/// it if the master is gone or a promotion is running. If the claim is not possible, the promotion fails.
+/// A slave's part in leader election (docs/internals/protocols/takeover.md). It reads the arbiter's record, and
+/// challenges an idle record if it doubts the master. It claims the record if the master is gone or a promotion is
+/// running. If the claim is not possible, the promotion fails.
 class election {
  public:
   /// This slave starts no automatic failover before `backoff_end`, so that the other slaves can go first.
@@ -31,11 +33,13 @@ class election {
   /// replica has then stopped following, and must begin the term named in the claim.
   [[nodiscard]] std::optional<won_claim> handle_answer(record_watch::news news, instant now);
 
+  [[nodiscard]] instant next_deadline() const { return std::min(arbiter_.call_due(), challenge_due()); }
   [[nodiscard]] bool is_claiming() const noexcept { return claim_.has_value(); }
   /// Whether the arbiter's record shows a live master that this slave cannot reach.
   [[nodiscard]] bool is_partitioned() const noexcept { return is_partitioned_; }
 
  private:
+  [[nodiscard]] instant challenge_due() const;
   void detect_disk_rollback();
   void consider_claim(instant now);
   [[nodiscard]] bool has_stranded_quorum(instant now) const;
@@ -47,9 +51,11 @@ class election {
   record_watch& arbiter_;
   follower& follower_;
   const instant backoff_end_;
+  instant challenge_not_before_;
   const instant bootstrap_not_before_;
   record_watch::call_number own_call_{0};
   record_watch::call_number call_before_promotion_{0};
+  record_watch::call_number challenge_call_{0};
   std::optional<claim> claim_;        ///< the claim that is being written to the arbiter
   std::optional<grid_record> probe_;  ///< the record last written to test whether the arbiter accepts writes
   partition_detector partition_{shared_.options};

@@ -4,6 +4,11 @@
 #include <utility>
 
 namespace muster::replication {
+namespace {
+
+constexpr release first_release_with_idle_records{0, 10};
+
+}  // namespace
 
 std::optional<std::string> record_renewal::successor() const {
   const auto& record = arbiter_.record();
@@ -39,12 +44,24 @@ void record_renewal::advance(instant now) {
   if (confirming_call_ != arbiter_.last_call()) {
     if (is_due) own_call_ = arbiter_.call(std::nullopt, now);
   } else if (auto slaves = in_sync_.wanted(now); is_due || slaves != in_sync_.maximal()) {
-    in_sync_.handle_writing(slaves);
-    grid_record next = own_record();
-    next.slaves = std::move(slaves);
-    own_call_ = arbiter_.call(std::move(next), now);
+    renew(std::move(slaves), now);
   }
   deadline_ = std::min(in_sync_.next_deadline(now), arbiter_.call_due());
+}
+
+void record_renewal::renew(std::vector<listed_replica> slaves, instant now) {
+  in_sync_.handle_writing(slaves);
+  grid_record next = own_record();
+  next.slaves = std::move(slaves);
+  const auto& options = shared_.options;
+  if (options.may_idle && options.do_replicas_run(first_release_with_idle_records)) next.mode = renewal_mode::idle;
+  // Leave the record unchanged only directly after a confirmed renewal (rule 8 in takeover.md). Otherwise:
+  // 1. A write that lists another slave times out, and the master then reads the old record.
+  // 2. That slave leaves. The arbiter confirms the unchanged record, so the master stops waiting for the slave.
+  // 3. The first write arrives and succeeds, because the version is the same. It lists a slave that lacks changes.
+  const bool is_empty = next.mode == renewal_mode::idle && arbiter_.last_success() == record_watch::news::written &&
+                        next == arbiter_.record();
+  own_call_ = is_empty ? arbiter_.call_verbatim(next, now) : arbiter_.call(next, now);
 }
 
 std::optional<result<void>> record_renewal::handle_answer(record_watch::news news, instant now) {

@@ -2,6 +2,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "muster/grid/replication/failover/election.hpp"
 #include "muster/grid/replication/master/in_sync_set.hpp"
@@ -10,7 +11,8 @@
 namespace muster::replication {
 
 /// A master's part in leader election (docs/internals/protocols/takeover.md). It renews the arbiter's record, and lists
-/// the slaves that are in sync.
+/// the slaves that are in sync. If the record is idle and up to date, a renewal writes the same value, which adds no
+/// revision to etcd. It still fails if the arbiter rejects writes, or if another replica has written the record.
 class record_renewal {
  public:
   record_renewal(shared_state& shared, record_watch& arbiter, leader& own_leader, in_sync_set& in_sync,
@@ -30,6 +32,7 @@ class record_renewal {
   [[nodiscard]] std::optional<std::string> successor() const;
 
  private:
+  void renew(std::vector<listed_replica> slaves, instant now);
   [[nodiscard]] result<void> check_renewal(instant now);
   [[nodiscard]] bool may_recreate_record(instant now);
   [[nodiscard]] grid_record own_record() const;

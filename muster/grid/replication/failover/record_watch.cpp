@@ -5,16 +5,19 @@
 namespace muster::replication {
 
 record_watch::call_number record_watch::call(std::optional<grid_record> replacement, instant now) {
+  if (replacement) ++replacement->renewal;
+  return call_verbatim(replacement, now);
+}
+
+record_watch::call_number record_watch::call_verbatim(const std::optional<grid_record>& replacement, instant now) {
   MUSTER_INVARIANT(!is_calling_, "the arbiter gets one call at a time");
   is_calling_ = true;
+  last_success_.reset();
   is_writing_ = replacement.has_value();
   called_at_ = now;
   call_due_ = now + shared_.options.takeover_timeout / 5;
   auto& request = shared_.effects.arbiter_call.emplace();
-  if (replacement) {
-    ++replacement->renewal;
-    request.replacement = arbiter::record{version_, to_text(*replacement)};
-  }
+  if (replacement) request.replacement = arbiter::record{version_, to_text(*replacement)};
   return ++last_call_;
 }
 
@@ -36,12 +39,13 @@ record_watch::news record_watch::handle_answer(const result<arbiter::record>& an
   }
   const bool has_changed = std::exchange(version_, answer->version) != answer->version;
   if (has_changed || !unchanged_since_) unchanged_since_ = now;
-  if (has_changed && record_ && is_paused_ == was_paused) changed_after_ = confirmed_at_;
+  const bool may_be_renewed = record_ && record_->mode != renewal_mode::challenged && is_paused_ == was_paused;
+  if (has_changed && may_be_renewed) changed_after_ = confirmed_at_;
   confirmed_at_ = called_at_;
   if (has_changed) has_failed_to_write_ = false;
   if (!has_failed_to_write_) failing_since_.reset();
   if (is_writing_) obstacle_.reset();
-  return is_writing_ ? news::written : news::read;
+  return last_success_.emplace(is_writing_ ? news::written : news::read);
 }
 
 record_watch::news record_watch::note_failure(const error& cause) {
@@ -67,7 +71,15 @@ bool record_watch::is_unchanged_for(duration time) const noexcept {
   return unchanged_since_ && called_at_ - *unchanged_since_ >= time;
 }
 
+bool record_watch::is_expired() const noexcept {
+  const duration timeout = shared_.options.takeover_timeout;
+  const renewal_mode mode = record_ ? record_->mode : renewal_mode::periodic;
+  // A challenge follows two missed heartbeats, which by default take the first fifth of the timeout.
+  return mode != renewal_mode::idle && is_unchanged_for(mode == renewal_mode::challenged ? timeout * 4 / 5 : timeout);
+}
+
 void record_watch::update_fault(instant now) {
+  shared_.memory.lacks_arbiter = failing_since_.has_value();
   const auto previous = std::exchange(fault_, std::nullopt);
   if (obstacle_) fault_ = {.is_unreachable = false, .cause = obstacle_->message};
   if (failing_since_ && now - *failing_since_ >= shared_.options.takeover_timeout / 2) {

@@ -20,8 +20,10 @@ class record_watch {
   explicit record_watch(shared_state& shared) noexcept : shared_{shared} {}
 
   /// Calls the arbiter. Without a `replacement`, it reads the record. Otherwise it replaces the record, provided that
-  /// the arbiter still has `record()`.
+  /// the arbiter still has `record()`, and raises the record's `renewal`.
   call_number call(std::optional<grid_record> replacement, instant now);
+  /// Like `call`, but keeps the `renewal`. If `replacement` equals `record()`, the record may keep its version too.
+  call_number call_verbatim(const std::optional<grid_record>& replacement, instant now);
   news handle_answer(const result<arbiter::record>& answer, instant now);
   /// Makes the next periodic call to the arbiter due at once.
   void call_soon() noexcept { call_due_ = {}; }
@@ -38,6 +40,9 @@ class record_watch {
 
   [[nodiscard]] bool is_calling() const noexcept { return is_calling_; }
   [[nodiscard]] call_number last_call() const noexcept { return last_call_; }
+  /// `read` or `written` if the last call has succeeded. Nothing while it runs, or if it has failed.
+  [[nodiscard]] std::optional<news> last_success() const noexcept { return last_success_; }
+  [[nodiscard]] bool has_failed_to_write() const noexcept { return has_failed_to_write_; }
   /// When the last call began.
   [[nodiscard]] instant called_at() const noexcept { return called_at_; }
   [[nodiscard]] instant call_due() const noexcept { return is_calling_ ? instant_never : call_due_; }
@@ -48,8 +53,10 @@ class record_watch {
   [[nodiscard]] bool is_paused() const noexcept { return is_paused_; }
   /// Whether the arbiter's record has stayed unchanged for `time`, while the arbiter was reachable throughout.
   [[nodiscard]] bool is_unchanged_for(duration time) const noexcept;
-  /// Whether the arbiter's record was certainly written after `time`. Pausing or resuming failover does not count,
-  /// because any replica may write that flag, not only the master.
+  /// Whether the holder should have changed the arbiter's record by now, and has not.
+  [[nodiscard]] bool is_expired() const noexcept;
+  /// Whether the arbiter's record was certainly written after `time`. A challenge, and pausing or resuming failover, do
+  /// not count, because any replica may write these, not only the master.
   [[nodiscard]] bool has_changed_since(instant time) const noexcept { return changed_after_ >= time; }
   [[nodiscard]] const std::optional<conditions::arbiter_fault>& fault() const noexcept { return fault_; }
   /// Whether calls have been failing for longer than the arbiter's own leader election takes.
@@ -77,6 +84,7 @@ class record_watch {
   call_number last_call_{0};
   bool is_calling_{false};
   bool is_writing_{false};
+  std::optional<news> last_success_;
   instant called_at_{};
   instant call_due_{};
   instant confirmed_at_{instant::min()};  ///< when the last successful call began

@@ -55,7 +55,7 @@ void in_sync_set::check_leadership(const std::optional<conditions::arbiter_fault
 }
 
 // When the renewal of the arbiter's record becomes overdue. From then on, the leadership counts as unconfirmed while an
-// in-sync slave is not active. This is well before a slave finds the record expired, so that the master has time to
+// in-sync slave is not active. This is before a slave finds the record expired, so that the master has time to
 // release the objects that clients have allocated.
 instant in_sync_set::renewal_overdue_at() const noexcept {
   return renewed_at_ + shared_.options.takeover_timeout * 4 / 5;

@@ -240,6 +240,7 @@ void log_shipper::send_append(slave_session& slave, std::vector<log_entry> entri
   out.entries = std::move(entries);
   out.acknowledged = shared_.history().acknowledged;
   out.active = slave.stage == session_stage::active;
+  out.lacks_arbiter = shared_.memory.lacks_arbiter && slave.version >= version_with_arbiter_state;
   out.replica_set_version = shared_.replica_set.version;
   if (slave.known_replica_set_version < shared_.replica_set.version) out.replicas = shared_.replica_set;
   slave.sent_replica_set_version = shared_.replica_set.version;

@@ -50,6 +50,8 @@ bool parse_record_line(std::string_view line, grid_record& out) {
   }
   if (key == "paused") out.is_paused = true;
   if (key == "founding") out.is_bootstrapping = true;
+  if (key == "idle") out.mode = renewal_mode::idle;
+  if (key == "challenged") out.mode = renewal_mode::challenged;
   return true;
 }
 
@@ -76,6 +78,7 @@ std::string to_text(const grid_record& record) {
   if (record.acknowledged != serial{}) out += fmt::format("acknowledged {}\n", record.acknowledged);
   if (record.is_paused) out += "paused\n";
   if (record.is_bootstrapping) out += "founding\n";
+  if (record.mode != renewal_mode::periodic) out += record.mode == renewal_mode::idle ? "idle\n" : "challenged\n";
   return out + fmt::format("renewal {}\n", record.renewal);
 }
 

@@ -20,6 +20,14 @@ struct listed_replica {
   friend bool operator==(const listed_replica&, const listed_replica&) = default;
 };
 
+/// Says what it means if the arbiter's record does not change. Release 0.9.0 reads every record as `periodic`, and also
+/// writes it back as such.
+enum class renewal_mode : std::uint8_t {
+  periodic,    ///< the holder changes the record with each renewal, so an unchanged record expires
+  idle,        ///< the holder changes the record only if it has a reason, so the record does not expire
+  challenged,  ///< a slave has asked the holder to change an idle record, which expires unless the holder does so
+};
+
 /// The record that the arbiter stores for a grid (docs/internals/protocols/takeover.md). The holder and the slaves are
 /// *listed*: each of them has every acknowledged change.
 struct grid_record {
@@ -27,10 +35,11 @@ struct grid_record {
   replication::term term;
   listed_replica holder;
   std::vector<listed_replica> slaves{};
-  std::uint64_t renewal{0};  ///< rises with each write, because Kubernetes ignores a write that changes nothing
+  std::uint64_t renewal{0};  ///< rises with each write except a challenge, so that no two values are equal
   serial acknowledged{};     ///< each listed replica had all changes up to this serial; 0 in a record of release 0.2.0
   bool is_paused{false};
   bool is_bootstrapping{false};  ///< no change has been acknowledged yet, so any replica may take over
+  renewal_mode mode{renewal_mode::periodic};
 
   [[nodiscard]] bool lists(const listed_replica& replica) const;
   /// Whether this record lists the replica as in sync, and the replica really has the acknowledged changes. A listed

@@ -20,6 +20,10 @@ static_assert(std::is_same_v<std::variant_alternative_t<last_handshake_kind, mes
 /// Limits the memory that a malicious message can take. No real replica set is this large.
 constexpr std::size_t replica_set_size_max = 2'048;
 
+// The flags of an `append`.
+constexpr unsigned active_bit = 0x01;
+constexpr unsigned lacks_arbiter_bit = 0x02;
+
 // --- parts of messages ---
 // `out.size(n)` writes any number as a varint, and `in.size()` reads one.
 // The second argument of `get_enum` is the enum's last value. A higher value in the input makes the reader fail.
@@ -179,7 +183,8 @@ void put(byte_writer& out, const append& content) {
   encode(out, content.master_term);
   out.size(content.previous.value());
   out.size(content.acknowledged.value());
-  out.u8(content.active ? 1 : 0);
+  out.u8(
+      static_cast<std::uint8_t>((content.active ? active_bit : 0U) | (content.lacks_arbiter ? lacks_arbiter_bit : 0U)));
   out.size(content.replica_set_version);
   out.u8(content.replicas ? 1 : 0);
   if (content.replicas) put(out, *content.replicas);
@@ -191,7 +196,10 @@ void get(byte_reader& in, append& out) {
   out.master_term = decode_term(in);
   out.previous = serial{in.size()};
   out.acknowledged = serial{in.size()};
-  out.active = get_bool(in);
+  const unsigned flags = in.u8();
+  if (flags > (active_bit | lacks_arbiter_bit)) in.set_failed();
+  out.active = (flags & active_bit) != 0;
+  out.lacks_arbiter = (flags & lacks_arbiter_bit) != 0;
   out.replica_set_version = in.size();
   if (get_bool(in)) out.replicas = get_replica_set(in);
   out.entries = get_entries(in, out.previous);

@@ -8,9 +8,10 @@
 
 namespace muster::replication {
 
-/// The protocol versions that this build supports for a session between a master and a slave. Both have the
-/// same messages. Version 2 exists so that a later release can refuse 0.9.0 by its number.
+/// The protocol versions that this build supports for a session between a master and a slave. Release 0.9.0 has only
+/// version 1.
 inline constexpr version_range supported_versions{.min = 1, .max = 2};
+inline constexpr std::uint8_t version_with_arbiter_state = 2;
 
 /// The version byte of the handshake messages: `describe`, `description`, `open` and `refused`. It never changes, so
 /// these messages may only gain fields at their end.

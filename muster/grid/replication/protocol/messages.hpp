@@ -194,6 +194,7 @@ struct append {
   bool active{false};                   ///< the master counts this slave as active
   std::optional<replica_set> replicas;  ///< omitted if the slave already has version `replica_set_version`
   std::uint64_t replica_set_version{0};
+  bool lacks_arbiter{false};  ///< the master's calls to the arbiter fail; sent from `version_with_arbiter_state` on
   friend bool operator==(const append&, const append&) = default;
 };
 

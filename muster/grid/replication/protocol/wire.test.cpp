@@ -72,6 +72,7 @@ message some_message() {
       out.entries = some_entries(out.previous);
       out.acknowledged = serial{number()};
       out.active = *rc::gen::arbitrary<bool>();
+      out.lacks_arbiter = *rc::gen::arbitrary<bool>();
       if (*rc::gen::arbitrary<bool>()) out.replicas = some_replica_set();
       out.replica_set_version = number();
       return out;
@@ -149,6 +150,22 @@ TEST(replication_golden_file, holds_every_kind_of_message) {
   tests::expect_golden<message>("replication-3",
                                 {{"rejoin", rejoin{uuid_of(0xdd), rejoin::step::failed, "why", a_slave()}}},
                                 encode_version_1, [](const bytes& content) { return decode(content); });
+}
+
+TEST(replication_golden_file, holds_the_heartbeat_of_a_master_that_lacks_the_arbiter) {
+  const append heartbeat{.session = session_id{0x0102030405060708},
+                         .master_term = {2, uuid_of(0xc2)},
+                         .previous = serial{400},
+                         .entries = {},
+                         .acknowledged = serial{400},
+                         .active = true,
+                         .replicas = {},
+                         .replica_set_version = 7,
+                         .lacks_arbiter = true};
+  tests::expect_golden<message>(
+      "replication-4", {{"heartbeat_without_arbiter", heartbeat}},
+      [](const message& content) { return encode(content, version_with_arbiter_state); },
+      [](const bytes& content) { return decode(content); });
 }
 
 self_description a_new_slave(const uuid& disk, const evidence& shown = {}) {

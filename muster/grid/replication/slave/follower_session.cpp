@@ -109,7 +109,10 @@ void follower::update_from_master(const append& received, instant now) {
       session_->master.endpoints = replicas.front().endpoints;
     }
   }
-  if (received.active) shared_.memory.last_contact = now;
+  if (received.active) {
+    shared_.memory.last_contact = now;
+    shared_.memory.last_sound_contact = received.lacks_arbiter ? instant::min() : now;
+  }
   if (received.active && !std::exchange(session_->is_active, true)) {
     startup_deadline_ = instant_never;
     reset_failures();

@@ -80,7 +80,7 @@ void following::stop(refusal reason, const error& cause) {
 }
 
 instant following::next_deadline() const {
-  return std::min(follower_.next_deadline(), election_ ? arbiter_.call_due() : instant_never);
+  return std::min(follower_.next_deadline(), election_ ? election_->next_deadline() : instant_never);
 }
 
 }  // namespace muster::replication
