@@ -883,6 +883,14 @@ components:
         nodes: {type: array, items: {$ref: "#/components/schemas/Node"}}
         servers: {type: object, additionalProperties: {type: integer}}
         rollouts: {type: array, items: {$ref: "#/components/schemas/Rollout"}}
+        notices: {type: array, items: {$ref: "#/components/schemas/Notice"}}
+    Notice:
+      type: object
+      description: A state that an operator has requested, such as paused failover
+      required: [kind, message]
+      properties:
+        kind: {type: string}
+        message: {type: string}
     Problem:
       type: object
       required: [kind, subject, subject_type, since, message]
@@ -898,6 +906,7 @@ components:
       type: object
       properties:
         problems: {type: object, additionalProperties: {oneOf: [{$ref: "#/components/schemas/Problem"}, {type: "null"}]}}
+        notices: {type: object, additionalProperties: {oneOf: [{$ref: "#/components/schemas/Notice"}, {type: "null"}]}}
         replicas: {type: object, additionalProperties: {oneOf: [{$ref: "#/components/schemas/Replica"}, {type: "null"}]}}
         nodes: {type: object, additionalProperties: {oneOf: [{$ref: "#/components/schemas/Node"}, {type: "null"}]}}
         applications: {type: object, additionalProperties: {oneOf: [{$ref: "#/components/schemas/Application"}, {type: "null"}]}}

@@ -8,7 +8,7 @@ groups:
     rules:
       - alert: MusterCannotServe
         expr: >-
-          max by (job, kind) (muster_problems{kind=~"group_unavailable|service_unavailable"}) > 0
+          max by (job, kind) (muster_problems{kind=~"changes_refused|group_unavailable|service_unavailable"}) > 0
           or (max by (job, kind) (muster_problems{kind=~"no_master|replica_in_trouble"}) > 0
             unless on (job) (muster_replica_role{role="master"} == 1
               unless on (job, instance) muster_problems{kind=~"no_master|replica_in_trouble"} > 0))
@@ -28,7 +28,7 @@ groups:
       - alert: MusterProblem
         expr: >-
           max by (job, kind)
-          (muster_problems{kind!~"no_master|replica_in_trouble|group_unavailable|service_unavailable"}) > 0
+          (muster_problems{kind!~"no_master|replica_in_trouble|changes_refused|group_unavailable|service_unavailable"}) > 0
         for: 2m
         labels: {severity: warning}
         annotations:

@@ -22,8 +22,7 @@ def problems_at(agent):
             if one["kind"] != "disk_filling"}
 
 
-@needs_namespaces
-class GridStatusTest(HostsTest):
+class StatusTest(HostsTest):
     has_bridges = False
 
     def start_grid(self, names="abc", has_arbiter=True):
@@ -52,6 +51,9 @@ class GridStatusTest(HostsTest):
         for agent in agents:
             self.wait(lambda: set(problems_at(agent)) == set(expected), f"{agent.name} lists {expected}")
 
+
+@needs_namespaces
+class GridStatusTest(StatusTest):
     def test_the_master_does_not_report_no_problems_while_no_slave_can_take_over(self):
         self.start_grid()
         master = self.master()

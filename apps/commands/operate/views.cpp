@@ -62,6 +62,15 @@ std::string problems_view(const json::array& problems) {
   return out;
 }
 
+std::string notices_view(const json::value& status) {
+  const auto* notices = status.as_object().if_contains("notices");  // a replica of 0.9.0 sends none
+  std::string out;
+  for (const auto& notice : notices != nullptr ? notices->as_array() : json::array{}) {
+    out += fmt::format("{} {}\n", painted("Notice:", colour::yellow), printable(field(notice, "message")));
+  }
+  return out;
+}
+
 /// Formats the table of rollouts. Returns an empty string if there are none.
 std::string rollouts_view(const json::value& status) {
   const auto& rollouts = status.at("rollouts").as_array();
@@ -132,9 +141,9 @@ std::string status_view(const json::value& status) {
     }
   }
   if (servers.empty()) servers.emplace_back("none");
-  return fmt::format("{}\n{}{}\n{}{}\n{}  {}\n", problems_view(status.at("problems").as_array()), rollouts_view(status),
-                     list_view("replicas", status.at("replicas").as_array()), list_view("nodes", nodes), more_nodes,
-                     painted("SERVERS", colour::bold), fmt::join(servers, ", "));
+  return fmt::format("{}\n{}{}\n{}{}\n{}  {}\n", problems_view(status.at("problems").as_array()) + notices_view(status),
+                     rollouts_view(status), list_view("replicas", status.at("replicas").as_array()),
+                     list_view("nodes", nodes), more_nodes, painted("SERVERS", colour::bold), fmt::join(servers, ", "));
 }
 
 std::string detail_view(const json::value& item, const std::string& indent) {

@@ -14,6 +14,10 @@ export interface Problem {
   since: string;
   message: string;
 }
+export interface Notice {
+  kind: string;
+  message: string;
+}
 export interface Replica {
   takeover: "manual" | "in_sync" | "not_in_sync" | "paused" | "unknown";
   name: string;
@@ -216,6 +220,8 @@ export interface EventPage {
 
 export interface Snapshot {
   problems: Map<string, Problem>;
+  /** A replica of 0.9.0 sends none. */
+  notices?: Map<string, Notice>;
   replicas: Map<string, Replica>;
   nodes: Map<string, GridNode>;
   applications: Map<string, Application>;

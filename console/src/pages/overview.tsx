@@ -79,6 +79,13 @@ export function Overview(): ReactElement {
           <strong>No problems.</strong>Nothing needs an operator.
         </p>
       )}
+      {[...(grid.notices?.values() ?? [])].map(({ kind, message }) => (
+        <p className="note warn row" key={kind}>
+          <Icon name="warn" />
+          <strong>Notice:</strong>
+          {capitalised(message)}.
+        </p>
+      ))}
       {[...grid.applications.keys()].map((name) => (
         <RolloutCard key={name} name={name} />
       ))}

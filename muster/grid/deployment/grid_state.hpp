@@ -74,7 +74,10 @@ struct grid_state {
   // Problem texts for the operator, by node name. The node need not have a session.
   /// The node has reached a replica of another grid, a stale master, or a stale restored or cloned replica.
   catalog::named_map<std::string> complaints;
-  catalog::named_map<std::string> rivals;  ///< a second process has recently tried to use the node's name
+  catalog::named_map<std::string> rivals;    ///< a second process has recently tried to use the node's name
+  catalog::named_map<std::string> refusals;  ///< why the node was recently rejected for its release
+  /// Has only the nodes with a session that report some active replica as unreached.
+  catalog::named_map<node_protocol::unreached_replicas> unreached;
   /// For each node with a session, the changes that the node has seen and this replica lacks.
   catalog::named_map<std::shared_ptr<const node_protocol::missing_changes>> missing_changes;
   /// For each node with a session, the revocations that it has stored. A list that equals `revoked` shares that

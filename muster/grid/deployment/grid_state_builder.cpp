@@ -112,6 +112,7 @@ void grid_state_builder::handle_ended(const std::string& node) {
   const auto entry = nodes_.extract(node);
   current_.missing_changes.erase(node);
   current_.usage.erase(node);
+  current_.unreached.erase(node);
   current_.stored_revocations.erase(node);
   for (const auto& server : entry.mapped().servers) remove_server(server);
   update_node(node);
@@ -139,6 +140,19 @@ void grid_state_builder::handle_revocations(const std::string& node, trust::revo
 
 void grid_state_builder::handle_rival(const std::string& node, const std::string& text) {
   set_note(current_.rivals, rivalry_ends_, node, text);
+}
+
+void grid_state_builder::handle_refusal(const std::string& node, const std::string& text) {
+  set_note(current_.refusals, refusal_ends_, node, text);
+}
+
+void grid_state_builder::handle_unreached(const std::string& node, node_protocol::unreached_replicas unreached) {
+  constexpr std::size_t replicas_max = 1024;
+  has_changed_ = true;
+  current_.unreached.erase(node);
+  if (!unreached.ports.empty() && unreached.ports.size() <= replicas_max) {
+    current_.unreached.put(node, std::move(unreached));
+  }
 }
 
 void grid_state_builder::handle_applications_changed() {
@@ -174,6 +188,7 @@ void grid_state_builder::tick() {
   for (const auto& server : take_expired(avoided_, shared_.now)) refresh_server(server);
   for (const auto& node : take_expired(complaint_ends_, shared_.now)) handle_complaint(node, /*text=*/{});
   for (const auto& node : take_expired(rivalry_ends_, shared_.now)) handle_rival(node, /*text=*/{});
+  for (const auto& node : take_expired(refusal_ends_, shared_.now)) handle_refusal(node, /*text=*/{});
 }
 
 // --- The grid state ---

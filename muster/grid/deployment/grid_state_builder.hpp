@@ -37,6 +37,9 @@ class grid_state_builder {
   /// Records which revocations the node has stored.
   void handle_revocations(const std::string& node, trust::revocations stored);
   void handle_rival(const std::string& node, const std::string& text);
+  /// Records why the node was rejected. An empty text clears that.
+  void handle_refusal(const std::string& node, const std::string& text);
+  void handle_unreached(const std::string& node, node_protocol::unreached_replicas unreached);
   void handle_applications_changed();
   /// Records that a client session has allocated or released the server.
   void handle_owner_changed(const std::string& server, const descriptor::server_owner& owner);
@@ -50,7 +53,7 @@ class grid_state_builder {
   [[nodiscard]] bool take_change() noexcept { return std::exchange(has_changed_, false); }
   [[nodiscard]] bool has_timers() const noexcept {
     return !awaited_.empty() || !unreported_.empty() || !avoided_.empty() || !complaint_ends_.empty() ||
-           !rivalry_ends_.empty();
+           !rivalry_ends_.empty() || !refusal_ends_.empty();
   }
   /// Whether the node is responsive, silent, or expected to connect soon. Nullopt if it is not expected and has not
   /// reported its servers in a current session.
@@ -86,6 +89,7 @@ class grid_state_builder {
   by_name<instant> avoided_;     ///< for each server, until when replica groups avoid it
   by_name<instant> complaint_ends_;
   by_name<instant> rivalry_ends_;
+  by_name<instant> refusal_ends_;
   grid_state current_;
   bool has_changed_{false};
 };

@@ -35,6 +35,7 @@ void node_sessions::handle_hello(connecting_node node) {
   }
   if (const auto known = incompatible_.find(node.name());
       known != incompatible_.end() && known->second.incarnation == node.hello.incarnation) {
+    observer_.on_incompatible(node.name(), known->second.reason.message);
     send_refusal(node.link, known->second.reason);
     return;
   }
@@ -122,6 +123,7 @@ void node_sessions::refuse(const connecting_node& node, error reason) {
   if (reason.code == errc::incompatible) {
     if (incompatible_.size() >= shared_.settings.nodes_max) incompatible_.clear();
     incompatible_[node.name()] = {node.hello.incarnation, reason};
+    observer_.on_incompatible(node.name(), reason.message);
   }
   send_refusal(node.link, std::move(reason));
 }

@@ -33,6 +33,8 @@ class node_sessions {
     virtual void on_ended(const std::string& node) = 0;
     /// A second process with the node's name was rejected, because the node is still alive.
     virtual void on_rival_refused(const std::string& node, const std::string& text) = 0;
+    /// The node was rejected for its release. This is called again for each of its attempts.
+    virtual void on_incompatible(const std::string& node, const std::string& reason) = 0;
   };
 
   node_sessions(shared_state& shared, observer& in_observer) : shared_{shared}, observer_{in_observer} {}

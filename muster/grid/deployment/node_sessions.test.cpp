@@ -27,6 +27,16 @@ struct node_of_an_old_release : tracker_fixture {
   }
 };
 
+TEST_F(node_of_an_old_release, stays_in_the_status_for_as_long_as_it_calls) {
+  for (int attempt = 0; attempt < 5; ++attempt) {
+    send_hello_of(/*process=*/1, /*newest_version=*/8);
+    pass(30s);
+    ASSERT_NE(last_grid_state.refusals.get("n"), nullptr);
+  }
+  pass(60s);
+  EXPECT_TRUE(last_grid_state.refusals.empty());
+}
+
 TEST_F(node_of_an_old_release, is_refused_by_its_protocol_version_and_logged_once) {
   expect_refusal(send_hello_of(/*process=*/1, /*newest_version=*/8), "0.7.0 or earlier");
   EXPECT_THAT(std::exchange(log, {}), HasSubstr("node_refused"));

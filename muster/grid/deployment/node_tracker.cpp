@@ -140,6 +140,8 @@ void node_tracker::handle_message(node_protocol::link_id link, trust::peer origi
     grid_.handle_missing_changes(*node, std::move(*missing));
   } else if (auto* usage = std::get_if<node_protocol::usage_report>(&message)) {
     grid_.handle_usage(*node, std::move(*usage));
+  } else if (auto* unreached = std::get_if<node_protocol::unreached_replicas>(&message)) {
+    grid_.handle_unreached(*node, std::move(*unreached));
   } else if (auto* revocations = std::get_if<node_protocol::revocation_list>(&message)) {
     handle_revocations(*node, std::move(revocations->entries));
   } else if (std::holds_alternative<node_protocol::reload_notice>(message)) {
@@ -170,6 +172,7 @@ void node_tracker::handle_report(node_protocol::link_id link, const std::string&
     // Clear any problem that the node reported earlier, because it may have joined this grid since. If the problem
     // persists, the node reports it again.
     grid_.handle_complaint(node, /*text=*/{});
+    grid_.handle_refusal(node, /*text=*/{});
     requests_.handle_presence_changed(node);
   }
 }

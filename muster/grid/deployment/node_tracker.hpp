@@ -61,6 +61,9 @@ class node_tracker final : private node_sessions::observer {
   void on_silence_changed(const std::string& node, bool is_silent) override;
   void on_ended(const std::string& node) override;
   void on_rival_refused(const std::string& node, const std::string& text) override;
+  void on_incompatible(const std::string& node, const std::string& reason) override {
+    grid_.handle_refusal(node, reason);
+  }
 
   void handle_applications_changed(const replica_state& previous);
   void handle_report(node_protocol::link_id link, const std::string& node, node_protocol::report report);

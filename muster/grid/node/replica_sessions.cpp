@@ -22,6 +22,10 @@ constexpr duration search_delay_with_absentee = node_protocol::arrival_time / 2;
 /// The longest pause between searches while all replicas respond. It is long, because the master announces each replica
 /// that becomes active.
 constexpr duration search_delay_with_master = std::chrono::seconds{15};
+/// The pause before a search is repeated for a locator that has not answered. It exceeds the timeout of a search.
+constexpr duration search_delay_without_answer = std::chrono::seconds{4};
+/// How long a replica's port may fail before the node reports it. That is the time for two attempts.
+constexpr duration unreached_delay = 2 * search_delay_without_answer;
 constexpr duration retry_delay_after_refusal = std::chrono::seconds{5};
 constexpr duration handshake_timeout = std::chrono::seconds{5};
 /// How long a starting node waits for the master before it takes its list of servers from a slave. The slave's list may
@@ -62,6 +66,7 @@ void replica_sessions::handle_replica_found(const catalog::encoded_proxy& intern
   auto* peer = find_or_add(internal_proxy);
   if (peer == nullptr) return;
   peer->is_found = true;
+  if (peer->is_open) peer->awaited_since = instant_never;
   // Only a starting node lets an answer to IceLocatorDiscovery choose its grid, because any process on the network can
   // send such an answer.
   if (origin == found_by::configuration || (origin == found_by::discovery && !has_assignment())) peer->is_named = true;
@@ -110,6 +115,8 @@ void replica_sessions::handle(link_id link, const node_protocol::welcome& messag
   // of another grid could answer first at one of the listed replicas' addresses.
   if (!grid_.database() && peer.is_named) grid_.join_first(message.replica, message.status.log_position.database);
   peer.is_open = true;
+  peer.version = message.version;
+  peer.awaited_since = instant_never;
   peer.session_timeout = message.session_timeout;
   peer.retry_backoff.reset();
   peer.logged_failure.clear();
@@ -142,7 +149,7 @@ void replica_sessions::handle(link_id link, const node_protocol::replica_status&
     // Connect at once and reset the backoff, because the listed replica has just become active.
     if (auto* peer = find_or_add(address.internal); peer != nullptr && !peer->link) {
       peer->retry_backoff.reset();
-      peer->deadline = shared_.now;
+      peer->deadline = peer->awaited_since = shared_.now;
       // Also search, to learn the endpoints of this replica's locator. If the replica later restarts with other
       // internal endpoints, the node can ask that locator for them.
       search_soon();
@@ -228,6 +235,7 @@ void replica_sessions::advance() {
     if (peer.is_open) dismiss_if_stale_copy(peer);
   }
   search_if_due();
+  report_unreached();
 }
 
 void replica_sessions::close(replica& peer, const std::string& reason) {
@@ -236,6 +244,7 @@ void replica_sessions::close(replica& peer, const std::string& reason) {
                                          .with("replica", peer.name)
                                          .with("message", reason + "; the node tries to reconnect"));
     peer.is_just_lost = true;
+    peer.awaited_since = shared_.now;
     search_soon();
   } else if (std::exchange(peer.logged_failure, reason) != reason) {
     shared_.effects.events.push_back(
@@ -249,6 +258,7 @@ void replica_sessions::close(replica& peer, const std::string& reason) {
   peer.is_open = peer.is_named = peer.is_silent = peer.is_stale = false;
   peer.silent_at = instant_never;
   peer.last_told = {};
+  peer.last_unreached = {};
   peer.status = {};
   peer.members.clear();
   peer.deadline = shared_.now + peer.retry_backoff.next(retry_delay_max, shared_.random);
@@ -273,13 +283,23 @@ void replica_sessions::search_soon() {
   search_at_ = std::min(search_at_, shared_.now + retry_delay_first);
 }
 
+instant replica_sessions::search_due() const noexcept {
+  const auto owes_answer = [](const auto& entry) {
+    return entry.second.is_open && entry.second.awaited_since != instant_never;
+  };
+  if (std::ranges::none_of(replicas_, owes_answer)) return search_at_;
+  return std::min(search_at_, searched_at_ + search_delay_without_answer);
+}
+
 void replica_sessions::search_if_due() {
-  if (shared_.now < search_at_) return;
+  if (shared_.now < search_due()) return;
+  searched_at_ = shared_.now;
   const bool has_master = hears_source() && replica_of(*source_).status.is_master && !was_source_stale_;
   shared_.effects.wants_search = true;
   if (has_master && !replica_of(*source_).members.empty()) shared_.effects.members = grid_.replicas();
-  for (const auto& [endpoints, peer] : replicas_) {
+  for (auto& [endpoints, peer] : replicas_) {
     if (peer.is_open) shared_.effects.connected_replicas.insert(endpoints);
+    peer.awaited_since = std::min(peer.awaited_since, shared_.now);
   }
   const auto is_heard = [](const auto& entry) { return entry.second.is_open && !entry.second.is_silent; };
   const bool hears_all = std::cmp_greater_equal(std::ranges::count_if(replicas_, is_heard), grid_.replica_count());
@@ -291,6 +311,19 @@ void replica_sessions::search_if_due() {
       event{severity::warning, "no_replica"}.with("message",
                                                   "the node has not reached a replica yet, and keeps trying; check "
                                                   "Ice.Default.Locator or --join, and that a replica is running"));
+}
+
+void replica_sessions::report_unreached() {
+  using node_protocol::replica_port;
+  node_protocol::unreached_replicas found;
+  for (const auto& [endpoints, peer] : replicas_) {
+    const auto* listed = peer.awaited_since <= shared_.now - unreached_delay ? find_listed(endpoints) : nullptr;
+    if (listed != nullptr) found.ports[listed->name] = peer.is_open ? replica_port::client : replica_port::internal;
+  }
+  for (auto& [endpoints, peer] : replicas_) {
+    if (!peer.is_open || peer.version < node_protocol::version_with_unreached) continue;
+    if (std::exchange(peer.last_unreached, found) != found) shared_.effects.messages.push_back({*peer.link, found});
+  }
 }
 
 // --- The node's grid, and replicas of other grids ---
@@ -534,7 +567,7 @@ void replica_sessions::choose_source() {
 // --- State ---
 
 instant replica_sessions::next_deadline() const noexcept {
-  auto next = search_at_;
+  auto next = search_due();
   if (master_wait_deadline_ > shared_.now) next = std::min(next, *master_wait_deadline_);
   for (const auto& [endpoints, peer] : replicas_) next = std::min({next, peer.deadline, peer.silent_at});
   return next;
@@ -585,15 +618,17 @@ bool replica_sessions::is_worth_trying(const std::string& endpoints, const repli
   // already reaches at other endpoints. A replica keeps only one link per node, so two links to it would evict each
   // other forever.
   const auto has_same_name = [&](const auto& entry) { return entry.second.is_open && entry.second.name == peer.name; };
-  return peer.is_found || is_listed_by_a_replica(endpoints) ||
+  return peer.is_found || find_listed(endpoints) != nullptr ||
          (peer.is_just_lost && std::ranges::none_of(replicas_, has_same_name));
 }
 
-bool replica_sessions::is_listed_by_a_replica(const std::string& endpoints) const {
-  return std::ranges::any_of(replicas_, [&](const auto& entry) {
-    return std::ranges::any_of(entry.second.status.replicas,
-                               [&](const auto& address) { return endpoints_of(address.internal) == endpoints; });
-  });
+const node_protocol::replica_address* replica_sessions::find_listed(const std::string& endpoints) const {
+  for (const auto& [unused, peer] : replicas_) {
+    for (const auto& address : peer.status.replicas) {
+      if (endpoints_of(address.internal) == endpoints) return &address;
+    }
+  }
+  return nullptr;
 }
 
 }  // namespace muster::grid_node

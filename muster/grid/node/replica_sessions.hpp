@@ -45,7 +45,6 @@ class replica_sessions {
   /// Whether the replica has sent `welcome` on this link.
   [[nodiscard]] bool is_open(link_id link) const { return find(link)->is_open; }
   [[nodiscard]] bool is_source(link_id link) const { return source_ == link; }
-  /// The version of the protocol on an open link.
 
   /// Opens and closes links, searches for replicas, and subscribes to one replica's assignments of servers. Call it
   /// after each batch of inputs.
@@ -67,6 +66,9 @@ class replica_sessions {
   struct replica {
     catalog::encoded_proxy internal_proxy;
     backoff retry_backoff;
+    /// Since when the node has been waiting for a session. During a session, since when it has been waiting for the
+    /// replica's locator to answer a search.
+    instant awaited_since{instant_never};
     bool is_found{false};      ///< a search has found this replica since the last attempt to connect
     bool is_just_lost{false};  ///< its session has ended since the last attempt to connect
     /// A configured locator has reported this replica since its last link closed. Until the node's first assignment, a
@@ -80,6 +82,7 @@ class replica_sessions {
     std::uint64_t serial_due{0};
     bool is_open{false};
     std::string name{};
+    std::uint32_t version{0};  ///< of the protocol
     duration session_timeout{};
     node_protocol::replica_status status{};
     std::vector<node_protocol::member> members{};  ///< the last `member_list` of this session
@@ -89,6 +92,7 @@ class replica_sessions {
     bool is_silent{false};
     bool is_stale{false};
     node_protocol::missing_changes last_told{};
+    node_protocol::unreached_replicas last_unreached{};
   };
 
   [[nodiscard]] const replica* find(link_id link) const;
@@ -97,7 +101,8 @@ class replica_sessions {
   /// knows too many replicas.
   replica* find_or_add(const catalog::encoded_proxy& internal_proxy);
   [[nodiscard]] bool is_worth_trying(const std::string& endpoints, const replica& peer) const;
-  [[nodiscard]] bool is_listed_by_a_replica(const std::string& endpoints) const;
+  /// Null unless some replica lists an active replica with these endpoints.
+  [[nodiscard]] const node_protocol::replica_address* find_listed(const std::string& endpoints) const;
   void close(replica& peer, const std::string& reason);
   void refuse_old_replica(replica& peer, const std::string& name);
   [[nodiscard]] bool is_stranger(const node_protocol::replica_status& status) const;
@@ -128,7 +133,10 @@ class replica_sessions {
   void learn_replicas_from(const replica& peer);
   void dismiss(replica& peer, const uuid& other_database);
   void search_soon();
+  [[nodiscard]] instant search_due() const noexcept;
   void search_if_due();
+  /// Tells the replicas which of them this machine could not rely on if another one were lost.
+  void report_unreached();
   [[nodiscard]] bool may_be_source(const replica& peer) const;
   void choose_source();
 
@@ -138,6 +146,7 @@ class replica_sessions {
   std::uint64_t last_link_{0};
   backoff search_backoff_;
   instant search_at_;
+  instant searched_at_{};
   std::optional<instant> warn_at_;  ///< when to log a warning if there is still no session
 
   std::map<std::string, std::string> complained_about_;  ///< the problem that was logged for each replica's name

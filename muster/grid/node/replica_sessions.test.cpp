@@ -22,6 +22,45 @@ TEST(sessions, a_listed_replica_is_tried_until_it_leaves_the_list) {
   EXPECT_EQ(node.new_links.size(), 10U);
 }
 
+TEST(sessions, a_listed_replica_without_a_session_is_reported_after_a_while) {
+  test_node node;
+  node.connect(/*port=*/1, {.is_master = true, .replicas = {{"slave", proxy_at(2)}}});
+  node.advance_time(7s);
+  EXPECT_TRUE(node.sent<unreached_replicas>(node.link).empty());
+  node.advance_time(6s);
+  node.receive(replica_status{.is_master = true});
+  EXPECT_EQ(node.sent<unreached_replicas>(node.link),
+            (std::vector<unreached_replicas>{{{{"slave", replica_port::internal}}}, {}}));
+}
+
+TEST(sessions, a_locator_that_stops_answering_is_reported_within_30_s) {
+  test_node node;
+  node.connect(/*port=*/1, {.is_master = true, .replicas = {{"Master", proxy_at(1)}}});
+  const auto run_for = [&](duration time, bool does_locator_answer) {
+    for (const auto end = node.now + time; node.now < end; node.advance_time(1s)) {
+      if (does_locator_answer) node.core.handle_replica_found(proxy_at(1), found_by::configuration, node.now);
+      node.receive(ping{});
+    }
+  };
+  run_for(120s, /*does_locator_answer=*/true);
+  EXPECT_TRUE(node.sent<unreached_replicas>(node.link).empty());
+  run_for(25s, /*does_locator_answer=*/false);
+  run_for(1s, /*does_locator_answer=*/true);
+  EXPECT_EQ(node.sent<unreached_replicas>(node.link),
+            (std::vector<unreached_replicas>{{{{"Master", replica_port::client}}}, {}}));
+}
+
+TEST(sessions, a_replica_of_0_9_0_gets_no_message_that_it_cannot_read) {
+  test_node node;
+  node.core.handle_replica_found(proxy_at(1), found_by::configuration, node.now);
+  node.turn();
+  node.link = node.new_links.back().link;
+  node.core.handle_connected(node.link, node.now);
+  node.receive(welcome{.version = 9, .status = {.is_master = true, .replicas = {{"slave", proxy_at(2)}}}});
+  node.advance_time(60s);
+  EXPECT_TRUE(node.sent<unreached_replicas>(node.link).empty());
+}
+
 TEST(sessions, a_replica_of_an_old_release_is_refused_and_logged_once) {
   test_node node;
   for (std::size_t attempts = 1; attempts != 4; ++attempts) {

@@ -52,6 +52,8 @@ struct call {
 [[nodiscard]] json::value text_or_null(std::string_view value);
 /// Returns all problems, or with a `subject_type` only the problems of the subject `asked.name`.
 [[nodiscard]] json::array problems_of(const call& asked, std::string_view subject_type = {});
+/// `replicas` is the list from `with_replicas`.
+[[nodiscard]] json::array notices_of(const call& asked, const json::array& replicas);
 [[nodiscard]] json::array nodes_of(const call& asked);
 [[nodiscard]] json::array applications_of(const call& asked);
 /// Returns the unfinished rollouts, whether they are running or interrupted.

@@ -88,6 +88,15 @@ json::array problems_of(const call& asked, std::string_view subject_type) {
   return out;
 }
 
+json::array notices_of(const call& asked, const json::array& replicas) {
+  const bool is_paused = std::ranges::any_of(replicas, [](const auto& one) { return one.at("takeover") == "paused"; });
+  json::array out;
+  for (const auto& [kind, message] : registry::notices_of(*asked.state, is_paused)) {
+    out.emplace_back(json::object{{"kind", text(kind)}, {"message", text(message)}});
+  }
+  return out;
+}
+
 void ping_replica(const call& asked) {
   if (asked.state->is_stalled) return asked.refuse({errc::timed_out, asked.state->trouble});
   asked.replica.service.with_replica([asked](const auto&) { asked.answer(json::object{}); });
@@ -118,6 +127,7 @@ void get_status(const call& asked) {
                       {"servers", std::move(servers)},
                       {"rollouts", rollouts_of(asked)}};
   with_replicas(asked, [asked, status = std::move(status)](json::array replicas) mutable {
+    status["notices"] = notices_of(asked, replicas);
     status["replicas"] = std::move(replicas);
     answer_on_front_end(asked, [status = std::move(status)] { return status; });
   });

@@ -99,8 +99,8 @@ void live_feed::refresh(json::array replicas) {
 json::object live_feed::take_differences(json::array replicas) {
   if (!shown_) {
     shown_ = std::make_shared<const registry::published_state>();
-    for (const auto* name :
-         {"problems", "replicas", "nodes", "applications", "servers", "groups", "services", "members", "restarts"}) {
+    for (const auto* name : {"problems", "notices", "replicas", "nodes", "applications", "servers", "groups",
+                             "services", "members", "restarts"}) {
       snapshot_[name].emplace_object();
     }
   }
@@ -110,6 +110,7 @@ json::object live_feed::take_differences(json::array replicas) {
   json::object differences;
   const auto edit = [&](std::string_view name) { return collection_editor{name, snapshot_, differences}; };
 
+  edit("notices").replace_all(notices_of(view, replicas), {"kind"});
   edit("replicas").replace_all(std::move(replicas), {"name"});
   // The replicas' reports hold their problems, and the master's also says which rollouts are running.
   const bool has_news = !before->problems.is_same_as(shown_->problems) || before->replicas != shown_->replicas ||

@@ -15,6 +15,7 @@
 #include "muster/grid/ice/locate/referring_servant.hpp"
 #include "muster/grid/ice/locate/stock_refusal_servant.hpp"
 #include "muster/grid/ice/locate/user_account_servant.hpp"
+#include "muster/grid/registry/replica/replication_report.hpp"
 #include "muster/ice/base/exceptions.hpp"
 
 namespace muster::ice {
@@ -95,8 +96,8 @@ result<void> registry_host::make_internal_adapter() {
 }
 
 registry::replica_report registry_host::endpoints() const {
-  registry::replica_report out;
   const auto& settings = options_.settings;
+  auto out = registry::with_settings(/*report=*/{}, settings);
   out.host = options_.host_name;
   out.published.name = settings.replica_name;
   out.published.internal = published_endpoints(internal_);

@@ -28,7 +28,8 @@ bool is_about_authority(std::string_view reason) {
 
 replica_search::replica_search(const std::shared_ptr<Ice::LocatorPrx>& locator, std::string instance_name,
                                event_log& log, found_handler on_found)
-    : connector_{peer_connector::of(locator->ice_getCommunicator())},
+    : communicator_{locator->ice_getCommunicator()},
+      connector_{peer_connector::of(communicator_)},
       instance_name_{std::move(instance_name)},
       log_{log},
       on_found_{std::move(on_found)} {
@@ -196,12 +197,19 @@ void replica_search::forget_all_but(const std::vector<node_protocol::member>& me
     for (const auto& endpoint : ip_endpoints_of(member.client.view())) kept.emplace(endpoint.host, endpoint.port);
   }
   const auto is_in_use = [this](const auto& address) { return connected_replicas_.contains(address.second.replica); };
-  const std::lock_guard lock{mutex_};
+  std::unique_lock lock{mutex_};
   std::erase_if(locators_, [&](const auto& item) {
     const known_locator& entry = item.second;
     return entry.origin == grid_node::found_by::referral && !kept.contains({entry.listed.host, entry.listed.port}) &&
            std::ranges::none_of(entry.addresses, is_in_use);
   });
+  const auto connected = connected_replicas_;
+  lock.unlock();
+  for (const auto& member : members) {
+    const auto client = to_proxy(communicator_, member.client.content()).value_or(nullptr);
+    if (!client || !connected.contains(catalog::endpoints_text(member.address.internal.view()))) continue;
+    add(client->ice_identity({"Locator", instance_name_}), grid_node::found_by::referral);
+  }
 }
 
 std::map<std::string, std::string> replica_search::failures() {

@@ -35,6 +35,7 @@ class replica_search {
   /// Does not wait. `grid_node::ready` explains `connected_replicas`, and the arguments of the next two functions.
   void ask(const std::set<std::string>& connected_replicas);
   void forget(const std::set<std::string>& strangers);
+  /// Also learns the locators of the connected members, in case no locator that could name them answers.
   void forget_all_but(const std::vector<node_protocol::member>& members);
   /// Makes the search query each new locator immediately, so that `locator_of` can return that locator. Call this
   /// before `ask`.
@@ -77,6 +78,7 @@ class replica_search {
   [[nodiscard]] bool is_alias(const peer_address& address) const;
   [[nodiscard]] std::string describe_failure(const failed_attempt& attempt) const;
 
+  const Ice::CommunicatorPtr communicator_;
   const std::shared_ptr<peer_connector> connector_;
   const std::string instance_name_;
   event_log& log_;

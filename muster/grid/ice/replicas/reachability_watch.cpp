@@ -1,5 +1,6 @@
 #include "muster/grid/ice/replicas/reachability_watch.hpp"
 
+#include <array>
 #include <utility>
 #include <vector>
 
@@ -15,6 +16,15 @@ constexpr duration look_interval = std::chrono::milliseconds{500};
 constexpr duration call_interval = std::chrono::seconds{10};
 constexpr int failures_before_report = 2;
 constexpr std::size_t named_addresses_max = 4;
+
+struct probed_port {
+  catalog::encoded_proxy locator::active_replica::* endpoints;
+  decltype(&ask_for_internal_endpoints) question;  ///< no call at the server port tells one replica from another
+};
+
+constexpr std::array<probed_port, 3> probed_ports{{{&locator::active_replica::internal, ask_for_internal_endpoints},
+                                                   {&locator::active_replica::client, ask_for_client_endpoints},
+                                                   {&locator::active_replica::server, nullptr}}};
 
 /// A rejected certificate does not count: the replica was reached, and that fault has its own problem.
 std::string addresses_without_answer(const unreached_peer& peer) {
@@ -53,23 +63,25 @@ void reachability_watch::look() {
     if (one.failures_in_a_row >= failures_before_report) found[name] = one.tried;
     if (strand_->now() < one.due_at) continue;
     one.due_at = instant_never;
-    call(name, replica.published.internal);
+    call(replica.published, /*port_index=*/0);
   }
   if (std::exchange(reported_, found) != found) on_change_(std::move(found));
   strand_->at(strand_->now() + look_interval, [this] { look(); });
 }
 
-void reachability_watch::call(const std::string& name, const catalog::encoded_proxy& endpoints) {
-  const auto proxy = to_proxy(communicator_, endpoints.content()).value_or(nullptr);
-  if (!proxy) return handle_outcome(name, /*tried=*/{});
+void reachability_watch::call(const locator::active_replica& replica, std::size_t port_index) {
+  if (port_index == probed_ports.size()) return handle_outcome(replica.name, /*tried=*/{});
+  const auto& port = probed_ports.at(port_index);
+  const auto proxy = to_proxy(communicator_, (replica.*port.endpoints).content()).value_or(nullptr);
+  if (!proxy) return call(replica, port_index + 1);
   const peer_request request{.proxy = proxy->ice_identity(replica_id_)->ice_connectionId("reachability"),
                              .timeout = timeout_,
-                             .question = ask_for_internal_endpoints,
+                             .question = port.question,
                              .is_exclusive = true};
-  peer_connector::of(communicator_)->connect(request, [this, strand = strand_, name](const peer_outcome& outcome) {
-    if (outcome) outcome->connection->close(Ice::ConnectionClose::Gracefully);
+  peer_connector::of(communicator_)->connect(request, [=, this, strand = strand_](const peer_outcome& outcome) {
+    if (outcome && outcome->connection) outcome->connection->close(Ice::ConnectionClose::Gracefully);
     const auto tried = outcome ? "" : addresses_without_answer(outcome.error());
-    strand->post([this, name, tried] { handle_outcome(name, tried); });
+    strand->post([=, this] { tried.empty() ? call(replica, port_index + 1) : handle_outcome(replica.name, tried); });
   });
 }
 

@@ -12,11 +12,11 @@
 
 namespace muster::ice {
 
-/// Opens a new connection to each other active replica every few seconds. A slave opens its own connection to the
-/// master, so it works even if no machine can call it. Otherwise that would show only once it is the master.
+/// Opens a new connection to each port of each other active replica every few seconds. A slave opens its own connection
+/// to the master, so it works even if no machine can call it. Otherwise that would show only once it is needed.
 class reachability_watch {
  public:
-  /// Maps the name of each replica that cannot be called to the addresses that were tried.
+  /// Maps the name of each replica that cannot be called to the addresses of the first port that has failed.
   using unreachable = std::map<std::string, std::string>;
 
   /// `on_change` runs on the watch's thread.
@@ -34,7 +34,8 @@ class reachability_watch {
   };
 
   void look();
-  void call(const std::string& name, const catalog::encoded_proxy& endpoints);
+  /// Calls the ports one after the other, until one fails.
+  void call(const locator::active_replica& replica, std::size_t port_index);
   /// `tried` is empty after a success.
   void handle_outcome(const std::string& name, const std::string& tried);
 

@@ -87,6 +87,7 @@ class message_reader : public record_reader<message_reader> {
   void get(server_fault& fault) { fault = get_enum(in_, server_fault::keeps_crashing); }
   void get(call_mode& mode) { mode = get_enum(in_, call_mode::idempotent); }
   void get(file_kind& kind) { kind = get_enum(in_, file_kind::log); }
+  void get(replica_port& port) { port = get_enum(in_, replica_port::internal); }
   void get(duration& value) {
     duration::rep count = 0;
     get(count);

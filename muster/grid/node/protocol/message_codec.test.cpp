@@ -199,6 +199,11 @@ TEST(wire, version_9_ends_missing_changes_with_the_fingerprints_of_kept_servers)
   EXPECT_EQ(std::get<missing_changes>(decode_to_replica(expected).value()), sent);
 }
 
+TEST(wire, version_10_adds_the_unreached_replicas) {
+  const unreached_replicas sent{{{"b", replica_port::client}, {"c", replica_port::internal}}};
+  expect_golden_bytes<to_replica>("nodes-10", {{"unreached_replicas", sent}}, decode_to_replica);
+}
+
 TEST(an_inspection_of_a_slave, has_its_golden_bytes) {
   const std::map<std::string, inspection> samples{
       {"facet_call", facet_call{"f", "o", call_mode::idempotent, {{"k", "v"}}, {200}}},

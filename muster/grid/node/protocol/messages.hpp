@@ -24,8 +24,9 @@
 /// and variant alternatives in this file defines the wire format.
 namespace muster::node_protocol {
 
-/// The versions of the protocol in which this release holds a session. Both have the same messages.
+/// The versions of the protocol in which this release holds a session.
 inline constexpr std::uint32_t version_oldest = 9;
+inline constexpr std::uint32_t version_with_unreached = 10;
 inline constexpr std::uint32_t version_newest = 10;
 /// The releases that speak only versions before `version_oldest`, for `old_peer_refusal`.
 inline constexpr std::string_view releases_before_oldest_version = "0.7.0 or earlier";
@@ -235,8 +236,18 @@ struct usage_report {
   std::map<std::string, server_usage> servers{};
 };
 
+enum class replica_port : std::uint8_t { client, internal };
+
+/// The active replicas that the node cannot use, each with the port that has not answered for several seconds. Each
+/// message replaces the previous one of the session. It needs `version_with_unreached`.
+struct unreached_replicas {
+  std::map<std::string, replica_port> ports{};
+
+  friend bool operator==(const unreached_replicas&, const unreached_replicas&) = default;
+};
+
 using to_replica = std::variant<hello, report, pong, subscription, applied, reply, reload_notice, agent_data, complaint,
-                                missing_changes, revocation_list, usage_report>;
+                                missing_changes, revocation_list, usage_report, unreached_replicas>;
 
 // --- From a replica to a node ---
 

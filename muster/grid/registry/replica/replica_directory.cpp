@@ -8,6 +8,20 @@ namespace muster::registry {
 using problems::replica_presence;
 using problems::replica_view;
 
+namespace {
+
+problems::master_contact master_contact_of(const published_state& state, const local_status& local) {
+  using enum problems::master_contact;
+  // A slave with a full disk disconnects from its master, so do not report that the master is gone.
+  if (!state.master_name.empty() || (state.role == replication::role::slave && local.has_storage_trouble)) {
+    return present;
+  }
+  if (state.phase == replication::phase::stepped_down) return stepped_down;
+  return state.phase == replication::phase::refused ? refused : lost;
+}
+
+}  // namespace
+
 replica_directory::replica_directory(replica_report own) { set_own(std::move(own)); }
 
 void replica_directory::set_own(replica_report own) {
@@ -114,15 +128,18 @@ replica_directory::views replica_directory::active_views(const published_state& 
     return replica_view{.name = report.published.name,
                         .condition = report.condition,
                         .driven_rollouts = is_master ? report.updated_rows() : std::vector<std::uint64_t>{},
-                        .pauses_removal = report.pauses_removal};
+                        .pauses_removal = report.pauses_removal,
+                        .is_active = true,
+                        .is_master = is_master,
+                        .refuses_changes = is_master && report.refuses_changes,
+                        .active_slaves_min = report.active_slaves_min,
+                        .settings = report.settings,
+                        .unreachable = report.unreachable};
   };
   views out{view_of(*own_)};
   auto& own = out.front();
   if (state.phase == replication::phase::catching_up) own.presence = replica_presence::behind;
-  // A slave with a full disk disconnects from its master, so do not report that the master is gone.
-  own.lacks_master =
-      state.master_name.empty() && !(state.role == replication::role::slave && local.has_storage_trouble);
-  own.has_stepped_down = state.phase == replication::phase::stepped_down;
+  own.master = master_contact_of(state, local);
   own.trouble = local.trouble;
   own.may_have_been_replaced = state.may_have_been_replaced();
   own.lost_address = local.lost_address;
@@ -192,14 +209,7 @@ replica_directory::views replica_directory::examined_views(const published_state
   for (const auto& [other, text] : (master != nullptr ? *master : *own_).conflicts)
     view_of(other, present).conflict = text;
   for (const auto& replica : active_->replicas) {
-    auto& view = view_of(replica.published.name, present);
-    view.undecided_tail = replica.undecided_tail;
-    for (const auto& caller : active_->replicas) {
-      const auto tried = caller.unreachable.find(view.name);
-      if (tried == caller.unreachable.end()) continue;
-      view.unreachable_at = tried->second;
-      view.tried_by.insert(caller.published.name);
-    }
+    view_of(replica.published.name, present).undecided_tail = replica.undecided_tail;
   }
   return out;
 }

@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "muster/grid/services/problems/promises.hpp"
+
 namespace muster::registry {
 namespace {
 
@@ -72,7 +74,8 @@ TEST_F(a_replica_directory, names_the_address_and_the_callers_of_an_unreachable_
   activate({info_of(report_of("a")), info_of(caller), info_of(report_of("c"))});
   const auto views = directory.examined_views(state, /*local=*/{});
   ASSERT_EQ(views.size(), 3U);
-  EXPECT_THAT(examine_replica(views.back()).at(0).message, HasSubstr("at 10.0.0.3:4063 by replica 'b'"));
+  EXPECT_THAT(judge_promises(views.back(), views, /*grid=*/{}).at(0).message,
+              HasSubstr("at 10.0.0.3:4063 by replica 'b'"));
 }
 
 TEST_F(a_replica_directory, does_not_rank_a_slave_as_low_as_one_that_no_replica_can_call) {

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "muster/grid/services/problems/promises.hpp"
+
 namespace muster::registry {
 namespace {
 
@@ -39,6 +41,21 @@ void add_report_readers(replication::options& options) {
   options.is_short_of_room = is_short_of_room;
   options.read_version = read_version;
   options.is_transient_change = is_transient_change;
+}
+
+replica_report with_settings(replica_report report, const config::registry_settings& settings) {
+  const auto flag = [](bool is_set) { return is_set ? "1" : "0"; };
+  report.settings = {{problems::arbiter_setting, settings.arbiter.kind},
+                     {"IceGrid.Registry.DynamicRegistration", flag(settings.dynamic_registration)},
+                     {"Muster.Registry.Agents", flag(settings.services.accepts_agents)},
+                     {"Muster.Registry.Deployments", flag(settings.accepts_deployments)},
+                     {"Muster.Registry.Services.Datacenter", settings.services.datacenter},
+                     {"Muster.Registry.Services.Exclusive", flag(settings.services.is_exclusive)}};
+  if (!settings.arbiter.kind.empty()) {
+    report.settings["Muster.Registry.TakeoverTimeout"] = std::to_string(settings.replication.takeover_timeout.count());
+  }
+  report.active_slaves_min = settings.replication.active_slaves_min;
+  return report;
 }
 
 void describe_replication(replica_report& report, const replication_driver& driver, const replica_directory& replicas,

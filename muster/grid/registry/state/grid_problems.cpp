@@ -3,8 +3,11 @@
 #include <algorithm>
 #include <map>
 #include <ranges>
+#include <set>
 #include <tuple>
 #include <utility>
+
+#include <fmt/format.h>
 
 namespace muster::registry {
 
@@ -27,6 +30,34 @@ std::vector<grid_problem> grid_problems_of(const published_state& state) {
     for (const auto& one : replica.problems) add(one, replica.published.name);
   }
   return merged | std::views::values | std::views::as_rvalue | std::ranges::to<std::vector>();
+}
+
+std::vector<notice> notices_of(const published_state& state, bool is_failover_paused) {
+  const std::pair<const std::string, std::string> no_deployments{"Muster.Registry.Deployments", "0"};
+  std::vector<notice> out;
+  if (state.phase == replication::phase::read_only) {
+    out.push_back(
+        {"read_only", "the master runs with --readonly, so nothing can be changed until it starts without it"});
+  }
+  const auto* master = state.replicas->find(state.master_name);
+  if (master != nullptr && std::ranges::contains(master->settings, no_deployments)) {
+    out.push_back({"deployments_off",
+                   "the master runs with --insecure or Muster.Registry.Deployments=0, so it accepts no deployments"});
+  }
+  if (is_failover_paused) {
+    out.push_back(
+        {"failover_paused", "automatic failover is paused, so no slave takes over until `muster replicas resume`"});
+  }
+  std::set<std::string_view> drained;
+  for (const auto& node : state.nodes.nodes) {
+    if (node.condition.is_drained) drained.insert(node.id());
+  }
+  if (drained.empty()) return out;
+  out.push_back(
+      {"nodes_drained",
+       fmt::format("node '{}'{} is drained, so it starts no servers until `muster nodes resume`", *drained.begin(),
+                   drained.size() > 1 ? fmt::format(" (like {} more)", drained.size() - 1) : "")});
+  return out;
 }
 
 }  // namespace muster::registry

@@ -17,4 +17,12 @@ struct grid_problem {
 /// before their consequences. Without a master, the other replicas' reports may be old, and are left out.
 [[nodiscard]] std::vector<grid_problem> grid_problems_of(const published_state& state);
 
+/// A state that an operator has requested, and in which a promise does not hold. It is not a problem.
+struct notice {
+  std::string_view kind;
+  std::string message;
+};
+
+[[nodiscard]] std::vector<notice> notices_of(const published_state& state, bool is_failover_paused);
+
 }  // namespace muster::registry

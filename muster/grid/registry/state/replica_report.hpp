@@ -47,8 +47,12 @@ struct report_tail {
   std::vector<driven_rollout> rollouts{};  ///< only their waits are encoded here, and the rest in the report's head
 
   std::vector<problems::reported_problem> problems{};  ///< the problems that this replica has found itself
-  /// Maps each active replica to which this one cannot open a connection to the addresses that it has tried.
+  /// Maps each active replica with a port that this one cannot connect to, to the addresses that it has tried.
   std::map<std::string, std::string> unreachable{};
+
+  /// The values of the properties that must be the same on all replicas. Release 0.9.0 reports none.
+  std::map<std::string, std::string> settings{};
+  std::size_t active_slaves_min{0};
 
   friend bool operator==(const report_tail&, const report_tail&) = default;
 };

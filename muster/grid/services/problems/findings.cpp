@@ -18,9 +18,6 @@ namespace {
 using locator::node_presence;
 using node_protocol::server_fault;
 
-constexpr std::string_view lost_address_cause =
-    "probably because the replica that reports this has lost its own IP address";
-
 finding kept_finding(std::string_view node, const std::map<std::string, std::string>& kept) {
   std::vector<std::string> names;
   for (const auto& [server, application] : kept) {
@@ -80,7 +77,7 @@ std::string cause_with_output(const node_protocol::server_failure& failure) {
 
 }  // namespace
 
-findings examine_replica(const replica_view& replica, own_address observer) {
+findings examine_replica(const replica_view& replica) {
   findings out;
   const auto add = [&](kind found, std::string_view text) {
     out.push_back({found, fmt::format("replica '{}' {}", replica.name, text)});
@@ -90,20 +87,6 @@ findings examine_replica(const replica_view& replica, own_address observer) {
                                         "that address, or see docs/guide/recovery.md#a-replica-has-lost-its-address",
                                         replica.lost_address));
   }
-  if (replica.lacks_master && observer == own_address::lost) {
-    add(kind::no_master, fmt::format("reaches no master, {}", lost_address_cause));
-  } else if (replica.lacks_master && replica.has_stepped_down) {
-    add(kind::no_master,
-        "has stepped down, so nothing can be changed here; if no other replica is the master, run "
-        "`muster status` on the machine of the replica with the newer data, and follow its advice there");
-  } else if (replica.lacks_master) {
-    const auto last_master = replica.last_master.empty()
-                                 ? "the master back"
-                                 : fmt::format("back the last master, '{}'", replica.last_master);
-    add(kind::no_master,
-        fmt::format("reaches no master, so nothing can be changed; bring {}, or use `muster replicas promote {}`",
-                    last_master, shell_word(replica.name)));
-  }
   if (!replica.trouble.empty()) add(kind::replica_in_trouble, "reports: " + replica.trouble);
   if (!replica.refusal.empty()) add(kind::replica_refused, "is refused by the master: " + replica.refusal);
   if (!replica.conflict.empty()) add(kind::data_differs, "has conflicting data: " + replica.conflict);
@@ -112,29 +95,6 @@ findings examine_replica(const replica_view& replica, own_address observer) {
                                              "to a file; on its machine, review them with `muster db diverged "
                                              "{}`, and then run that again with --apply or --discard",
                                              shell_word(replica.undecided_tail)));
-  }
-  if (replica.presence == replica_presence::behind) add(kind::slave_behind, "is still catching up with the master");
-  if (!replica.tried_by.empty()) {
-    add(kind::replica_unreachable,
-        fmt::format("cannot be called at {} by replica '{}', which makes it the last choice whenever a master is "
-                    "chosen; correct its firewall or its published address",
-                    replica.unreachable_at, fmt::join(replica.tried_by, "' and '")));
-  }
-  if (replica.presence == replica_presence::missing && observer == own_address::lost) {
-    add(kind::slave_missing, fmt::format("is not connected, {}", lost_address_cause));
-  } else if (replica.presence == replica_presence::missing && replica.is_full) {
-    add(kind::slave_missing,
-        "has disconnected from the master, because its disk or its database is full; see "
-        "docs/guide/recovery.md#the-disk-or-the-database-is-full");
-  } else if (replica.presence == replica_presence::missing) {
-    const std::string_view hint =
-        replica.may_ignore_copy && replica.refusal.empty()
-            ? ", which runs on a copied or restored database; if the master has moved to a new address, add that "
-              "address to the slave's --join or Ice.Default.Locator and restart the slave"
-            : ", which is normal for a few seconds after a restart or a promotion";
-    add(kind::slave_missing, fmt::format("is not connected to the master{}; if it lasts, check its process and the "
-                                         "network, or if it is retired, use `muster replicas forget {}`",
-                                         hint, shell_word(replica.name)));
   }
   if (replica.pauses_removal) {
     add(kind::removal_paused,
@@ -174,7 +134,9 @@ findings examine_node(std::string_view name, bool is_needed, bool is_lost, const
                       own_address observer) {
   findings out;
   const auto* activity = grid.activity.nodes.find(name);
-  if (activity != nullptr && activity->presence == node_presence::silent) {
+  if (const auto* reason = grid.refusals.get(name); reason != nullptr && grid.nodes.find(name) == nullptr) {
+    out.push_back({kind::node_refused, fmt::format("node '{}' is refused: {}", name, *reason)});
+  } else if (activity != nullptr && activity->presence == node_presence::silent) {
     out.push_back({kind::node_down, fmt::format("node '{}' does not answer; check its process and the network", name)});
   } else if (activity == nullptr && is_needed && grid.seen_nodes.find(name) != nullptr) {
     out.push_back(

@@ -1,7 +1,7 @@
 #pragma once
 
+#include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -17,14 +17,23 @@ using findings = std::vector<finding>;
 
 enum class replica_presence : std::uint8_t { active, behind, missing };
 
+/// Whether a replica has a master, or is one. A former master has `stepped_down` when it found newer data elsewhere.
+enum class master_contact : std::uint8_t { present, lost, refused, stepped_down };
+
 struct replica_view {
   std::string name;
   replica_presence presence{replica_presence::active};
   node_protocol::daemon_condition condition{};
   std::vector<std::uint64_t> driven_rollouts{};  ///< the row keys of the applications whose rollouts this replica runs
   bool pauses_removal{false};
+  bool is_active{false};  ///< it is in the list of active replicas, so the next fields are from its current report
+  bool is_master{false};
+  bool refuses_changes{false};
+  std::size_t active_slaves_min{0};
+  std::map<std::string, std::string> settings{};     ///< those that must be the same on all replicas; empty if unknown
+  std::map<std::string, std::string> unreachable{};  ///< the addresses at which it cannot call other replicas
   // The next two fields are set only for the local replica.
-  bool lacks_master{false};
+  master_contact master{master_contact::present};
   std::string trouble{};
   std::string refusal{};               ///< why the master refuses a replica of this name
   std::string conflict{};              ///< describes a conflict with this replica's data or role, if any
@@ -34,16 +43,18 @@ struct replica_view {
   bool may_have_been_replaced{false};  ///< this master has restarted, and no slave has followed it since
   std::string lost_address{};          ///< an address that the machine no longer has; set only for the local replica
   bool is_full{false};                 ///< this slave's disk or database is full
-  std::string unreachable_at{};        ///< the addresses at which the replicas in `tried_by` cannot call this one
-  std::set<std::string> tried_by{};
-  bool has_stepped_down{false};  ///< this former master has found newer data elsewhere; set only for the local replica
+
+  [[nodiscard]] bool lacks_master() const noexcept { return master != master_contact::present; }
 };
 
 /// Whether the machine of the replica that reports the problems still has its IP address. If not, the replica cannot
 /// tell whether missing machines are really gone.
 enum class own_address : std::uint8_t { present, lost };
+inline constexpr std::string_view lost_address_cause =
+    "probably because the replica that reports this has lost its own IP address";
 
-[[nodiscard]] findings examine_replica(const replica_view& replica, own_address observer = own_address::present);
+/// The faults of the replica itself. `judge_promises` finds what they mean for the grid.
+[[nodiscard]] findings examine_replica(const replica_view& replica);
 [[nodiscard]] findings examine_application(const catalog::application& application,
                                            const std::vector<replica_view>& replicas);
 /// Returns a node's problems. `is_needed` means that servers are deployed on the node, and `is_lost` that it is an

@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include "muster/grid/deployment/observation/map_difference.hpp"
+#include "muster/grid/services/problems/promises.hpp"
 
 namespace muster::problems {
 
@@ -43,6 +44,7 @@ std::vector<event> problem_tracker::update(observed_state next, std::int64_t wal
   for_each_changed(previous.grid.missing_changes, grid.missing_changes, add_node);
   for_each_changed(previous.grid.stored_revocations, grid.stored_revocations, add_node);
   for_each_changed(previous.grid.rivals, grid.rivals, add_node);
+  for_each_changed(previous.grid.refusals, grid.refusals, add_node);
   for_each_changed(previous.lost_agents, state_.lost_agents, add_node);
   if (own_address_in(previous) != own_address_in(state_)) {
     // Examine all lost agents again, because their problem texts depend on whether this replica has its address.
@@ -135,7 +137,9 @@ void problem_tracker::update_replicas(const observed_state& previous) {
     }
   }
   for (const auto& replica : state_.replicas) {
-    set_findings("replica", replica.name, examine_replica(replica, own_address_in(state_)));
+    auto found = judge_promises(replica, state_.replicas, state_.grid, own_address_in(state_));
+    found.append_range(examine_replica(replica));
+    set_findings("replica", replica.name, found);
   }
 }
 
@@ -184,7 +188,7 @@ void problem_tracker::set_findings(std::string_view subject_type, std::string_vi
 
 void problem_tracker::log(severity level, std::string_view name, const problem& changed) {
   // Replication problems and invalid applications have log events of their own.
-  if (changed.kind <= kind::application_invalid && changed.kind != kind::replica_unreachable) return;
+  if (changed.kind < kind::replica_unreachable || changed.kind == kind::application_invalid) return;
   auto& entry =
       events_.emplace_back(level, name).with("kind", to_string(changed.kind)).with("subject", changed.subject);
   if (level == severity::warning) entry.with("message", changed.message);
