@@ -51,6 +51,7 @@ const std::vector<world>& worlds() {
       {"takeover", "changes answered", names_of<replicas::sabotage>(replicas::sabotage_count_with_arbiter),
        &run_takeover},
       {"grid", "changes answered", grid::sabotage_names(), &grid::run_seed},
+      {"status", "clean statuses tested", grid::sabotage_names(), &grid::run_status_seed},
       {"peers", "listings sent", names_of<peers::sabotage>(peers::sabotage_count), &run_peers},
       {"nodes", "calls answered", names_of<nodes::sabotage>(nodes::sabotage_count), &run_nodes},
       {"allocations", "objects allocated", allocations::sabotage_names(), &allocations::run_seed},

@@ -122,6 +122,12 @@ void agent_process::perform(grid_node::ready effects) {
     return entry.second == grid_node::found_by::referral && !effects.strangers.empty() &&
            effects.strangers.contains(catalog::endpoints_text(proxy_of(entry.first).view()));
   });
+  for (const auto& member : effects.members) {
+    if (member.client.is_null()) continue;
+    if (effects.connected_replicas.contains(catalog::endpoints_text(member.address.internal.view()))) {
+      locators_.emplace(machine_at(member.client), grid_node::found_by::referral);
+    }
+  }
   if (effects.wants_search) search(effects.connected_replicas);
   if (!effects.is_drained && effects.changed_servers.empty() && effects.for_agent.empty()) return;
   strand_.post([this, effects = std::make_shared<grid_node::ready>(std::move(effects))] {

@@ -24,7 +24,7 @@ machine::machine(run_state& run, network& net, replicas::simulated_arbiter& arbi
       observer_{watcher},
       log_{run, machine_names.at(index)},
       locator_{std::move(locator)},
-      around_{run, net, arbiter, index, disk, log_, booted_at_, locator_},
+      around_{run, net, arbiter, index, disk, log_, booted_at_, locator_, properties, other_record_},
       is_enabled_{index != spare} {}
 
 std::shared_ptr<const registry::published_state> machine::state() const {

@@ -52,6 +52,7 @@ class machine {
   grid::disk disk;
   grid::host host;
   std::string replica_name;
+  config::property_map properties;   ///< see `surroundings`; a change takes effect at the next start
   bool is_retired{false};            ///< it never boots again
   std::optional<database> snapshot;  ///< of its disk, from before the faults
 
@@ -68,6 +69,8 @@ class machine {
   machine_log log_;
   const std::vector<node_index> locator_;
   instant booted_at_{};
+  replicas::simulated_arbiter other_record_{machine_names.size(), replicas::sabotage::none, run_.clock, run_.random,
+                                            run_.log};
   const surroundings around_;
   bool has_power_{false};
   bool is_enabled_;

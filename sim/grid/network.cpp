@@ -112,7 +112,7 @@ void network::enqueue(const std::shared_ptr<connection>& line, std::size_t side,
 void network::deliver(const std::shared_ptr<connection>& line, std::size_t side) {
   auto& receiver = line->ends.at(side);
   auto& sender = line->ends.at(1 - side);
-  if (!carries(sender.machine, receiver.machine)) {
+  if (!can_call(line->ends[0].machine, line->ends[1].machine, port::internal)) {
     if (!has_power_.at(sender.machine)) receiver.inbox = {std::nullopt};
     receiver.waits_since = std::min(receiver.waits_since, run_.now());
     if (run_.now() - receiver.waits_since < connection_timeout) {
@@ -139,7 +139,7 @@ void network::deliver(const std::shared_ptr<connection>& line, std::size_t side)
 }
 
 void network::ask_locator(node_index from, node_index to, const std::function<void(const replica_list&)>& done) {
-  if (!carries(from, to)) return run_.clock.after(search_timeout, [done] { done(std::nullopt); });
+  if (!can_call(from, to, port::client)) return run_.clock.after(search_timeout, [done] { done(std::nullopt); });
   run_.clock.after(2 * links_.delay(),
                    [this, to, done] { done(listeners_.at(to) ? listeners_.at(to)->locate() : std::nullopt); });
 }

@@ -5,6 +5,8 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
+#include <tuple>
 #include <variant>
 #include <vector>
 
@@ -29,6 +31,7 @@ class network {
   class socket;
   using socket_pointer = std::unique_ptr<socket>;
   enum class caller : std::uint8_t { replica, node };
+  enum class port : std::uint8_t { client, server, internal };
   using replica_list = std::optional<std::vector<node_index>>;
 
   /// The ports of a running replica.
@@ -44,6 +47,12 @@ class network {
   void listen(node_index machine, std::optional<listener> ports) { listeners_.at(machine) = std::move(ports); }
   void set_cut(node_index one, node_index other, bool is_cut);
   void heal() { links_.heal_all(); }
+  /// A firewall drops the packets of all connections from one machine to this port of another.
+  void close_port(node_index from, node_index to, port which) { closed_ports_.emplace(from, to, which); }
+  void open_all_ports() { closed_ports_.clear(); }
+  [[nodiscard]] bool can_call(node_index from, node_index to, port which) const {
+    return carries(from, to) && (from == to || !closed_ports_.contains({from, to, which}));
+  }
   /// These two count a machine as partitioned while it `is_revoked`. Only the daemons refuse its packets.
   [[nodiscard]] bool is_cut(node_index from, node_index to) const;
   [[nodiscard]] bool reaches(node_index from, node_index to) const;
@@ -69,6 +78,7 @@ class network {
 
   run_state& run_;
   links links_{machine_names.size(), run_.random};
+  std::set<std::tuple<node_index, node_index, port>> closed_ports_;
   std::array<bool, machine_names.size()> has_power_{};
   std::array<trust::credential, machine_names.size()> certificates_{};
   std::array<bool, machine_names.size()> is_revoked_{};

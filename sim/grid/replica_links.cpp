@@ -58,6 +58,10 @@ void replica_links::add_node(network::socket_pointer socket) {
         std::holds_alternative<node_protocol::missing_changes>(message)) {
       return;
     }
+    if (run_.defect == sabotage::hides_unreached &&
+        std::holds_alternative<node_protocol::unreached_replicas>(message)) {
+      return;
+    }
     service_->nodes().handle_message(link, origin, std::move(message));
   };
   socket->on_closed = [this, link] {

@@ -1,6 +1,7 @@
 #include "sim/grid/replica_process.hpp"
 
 #include "muster/grid/registry/replica/replication_options.hpp"
+#include "muster/grid/registry/replica/replication_report.hpp"
 
 namespace muster::sim::grid {
 namespace {
@@ -23,6 +24,8 @@ config::registry_settings settings_of(const surroundings& around, const std::str
   if (around.run.has_arbiter) {
     properties.insert({{"Muster.Registry.Arbiter", "etcd"}, {"Muster.Registry.Arbiter.Endpoints", "http://etcd:2379"}});
   }
+  for (const auto& [property, value] : around.properties) properties[property] = value;
+  std::erase_if(properties, [](const auto& property) { return property.second.empty(); });
   auto parsed = config::read_registry_settings(
       properties, {.force = start.force, .initialise_from_replica = start.initdb_from_replica});
   MUSTER_INVARIANT(parsed.has_value(), "the simulated administrator gives valid options");
@@ -45,19 +48,22 @@ replica_process::replica_process(const surroundings& around, const std::string& 
   auto replication = registry::to_replication_options(settings_);
   if (start.takes_role) replication.role = replication::role::master;
   replication.locators = links_.configured_locators();
-  arbiter::port* const port = run.has_arbiter ? this : nullptr;
+  arbiter::port* const port = settings_.arbiter.kind.empty() ? nullptr : this;
   const auto address = proxy_of(around_.machine);
   const auto wall_clock_ms = std::bind_front(&run_state::wall_clock_ms, &run);
   registry::replica_report report;
   report.published = {.client = address, .internal = address};
   report.host = machine_names.at(around_.machine);
   report.condition.version = "0.9.0";
+  if (run.defect != sabotage::hides_settings) report = registry::with_settings(std::move(report), settings_);
+  if (run.defect == sabotage::invents_settings) report.settings["Muster.Registry.Services.Datacenter"] = name;
   service_ = registry::service::make({.instance_name = settings_.instance_name,
                                       .own_report = report,
                                       .replication = std::move(replication),
                                       .sessions = {},
                                       .nodes = {.session_timeout = settings_.sessions.node_session_timeout},
-                                      .services = settings_.services},
+                                      .services = settings_.services,
+                                      .accepts_deployments = settings_.accepts_deployments},
                                      {.strand = strand_,
                                       .store = *this,
                                       .peers = links_,
@@ -105,7 +111,25 @@ void replica_process::keep_watching() {
   if (around_.run.defect == sabotage::ignores_disks) return;
   stall_watch_->look(strand_.now());
   service_->set_condition(probe_.look(around_.disk, around_.run.now()));
+  if (around_.run.probes_ports) probe_ports();
   strand_.after(seconds{1}, [this] { keep_watching(); });
+}
+
+void replica_process::probe_ports() {
+  constexpr duration report_delay = seconds{16};  // the interval, two timeouts and the pause between them
+  const auto state = service_->current();
+  const auto before = std::exchange(unreachable_since_, {});
+  std::map<std::string, std::string> found;
+  for (const auto& other : state->replicas->replicas) {
+    const auto& name = other.published.name;
+    const auto target = machine_at(other.published.internal);
+    const auto is_open = [&](network::port which) { return around_.net.can_call(around_.machine, target, which); };
+    if (is_open(network::port::client) && is_open(network::port::server) && is_open(network::port::internal)) continue;
+    const auto since = unreachable_since_[name] = before.contains(name) ? before.at(name) : around_.run.now();
+    if (around_.run.now() - since >= report_delay) found[name] = machine_names.at(target);
+  }
+  strand_.post(
+      [this, found] { service_->edit_report([&](registry::replica_report& own) { own.unreachable = found; }); });
 }
 
 void replica_process::stop(const std::function<void()>& done) {
@@ -147,7 +171,8 @@ result<std::string> replica_process::save(const replication::save_tail& tail) {
 
 void replica_process::call_arbiter(arbiter::request request, const answer& done) {
   if (strand_.has_stopped()) return;
-  around_.arbiter.call({.index = around_.machine, .listing = {}}, std::move(request), strand_.guarded(done));
+  auto& called = around_.properties.contains("Muster.Registry.Arbiter.Key") ? around_.other_record : around_.arbiter;
+  called.call({.index = around_.machine, .listing = {}}, std::move(request), strand_.guarded(done));
 }
 
 }  // namespace muster::sim::grid

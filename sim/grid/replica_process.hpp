@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -24,6 +25,9 @@ struct surroundings {
   event_log& log;
   const instant& booted_at;
   const std::vector<node_index>& locator;  ///< the machines of `--join`, and a server itself
+  /// The properties in which this machine differs from the usual line. An empty value removes a property.
+  const config::property_map& properties;
+  replicas::simulated_arbiter& other_record;  ///< what a replica with its own Muster.Registry.Arbiter.Key calls
 };
 
 /// What an operator adds to a server's usual line for one start.
@@ -64,6 +68,8 @@ class replica_process final : private registry::listener,
   [[nodiscard]] registry::kept_file keep(bytes database::* file);
   [[nodiscard]] registry::trust_ports trust_ports();
   void keep_watching();
+  /// Takes the place of `ice::reachability_watch`, at its slowest.
+  void probe_ports();
   void call_arbiter(arbiter::request request, const answer& done);
 
   void on_serving() override { service_->roles().handle_listening(); }
@@ -93,6 +99,7 @@ class replica_process final : private registry::listener,
   std::shared_ptr<registry::administration> administration_;
   std::optional<registry::stall_watch> stall_watch_;
   disk_probe probe_;
+  std::map<std::string, instant> unreachable_since_;
 };
 
 }  // namespace muster::sim::grid

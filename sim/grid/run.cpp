@@ -150,7 +150,11 @@ std::vector<std::string_view> sabotage_names() {
           "updates_at_once",
           "forgets_named_ports",
           "forces_drains",
-          "accepts_outages"};
+          "accepts_outages",
+          "probes_no_ports",
+          "hides_unreached",
+          "hides_settings",
+          "invents_settings"};
 }
 
 run_outcome run_seed(std::uint64_t seed, const seed_options& options) { return grid_run{seed, options}.run(); }

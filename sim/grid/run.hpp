@@ -26,6 +26,11 @@ enum class sabotage : std::uint8_t {
   forgets_named_ports,    ///< a node adopts its programs without their named ports
   forces_drains,          ///< a drain does not protect the last instance
   accepts_outages,        ///< nor does a rollout
+  // Only the world `status` finds these.
+  probes_no_ports,   ///< replicas do not call each other's ports
+  hides_unreached,   ///< nodes do not tell which replicas they cannot use
+  hides_settings,    ///< replicas do not report their settings
+  invents_settings,  ///< each replica reports another datacenter
 };
 /// The names of the sabotages, in the order of the enumerators.
 [[nodiscard]] std::vector<std::string_view> sabotage_names();
@@ -40,5 +45,9 @@ enum class sabotage : std::uint8_t {
 /// seven has plain registries and nodes. The `checker` has the other promises. `run_outcome::events_of_kind` counts
 /// each `problems::kind`.
 [[nodiscard]] run_outcome run_seed(std::uint64_t seed, const seed_options& options);
+
+/// The world `status` runs the same machines without faults, but in random `circumstances`. The `status_oracle` has its
+/// promises.
+[[nodiscard]] run_outcome run_status_seed(std::uint64_t seed, const seed_options& options);
 
 }  // namespace muster::sim::grid

@@ -95,6 +95,29 @@ TEST(simulated_grid, reports_a_grid_that_forgets_named_ports) {
   EXPECT_TRUE(is_found(sabotage::forgets_named_ports, "lists a named port"));
 }
 
+bool is_found_in_status(sabotage defect, std::string_view words) {
+  for (std::uint64_t seed = 1; seed <= 2000; ++seed) {
+    if (run_status_seed(seed, {static_cast<std::size_t>(defect)}).violation.contains(words)) return true;
+  }
+  return false;
+}
+
+TEST(simulated_status, reports_a_grid_that_probes_no_ports) {
+  EXPECT_TRUE(is_found_in_status(sabotage::probes_no_ports, "can use no replica"));
+}
+
+TEST(simulated_status, reports_a_grid_that_hides_unreached_replicas) {
+  EXPECT_TRUE(is_found_in_status(sabotage::hides_unreached, "the status was clean"));
+}
+
+TEST(simulated_status, reports_a_grid_that_hides_settings) {
+  EXPECT_TRUE(is_found_in_status(sabotage::hides_settings, "no change succeeds"));
+}
+
+TEST(simulated_status, reports_a_grid_that_raises_a_false_alert) {
+  EXPECT_TRUE(is_found_in_status(sabotage::invents_settings, "false alert"));
+}
+
 TEST(simulated_grid, meets_each_problem_of_replicas_nodes_and_disks) {
   using enum problems::kind;
   std::vector missing{no_master,     replica_in_trouble,  replica_refused,    data_differs,

@@ -52,6 +52,7 @@ struct run_state {
   prng random;
   trace log;
   scheduler clock{};
+  bool probes_ports{false};  ///< the replicas call each other's ports, as `ice::reachability_watch` does
   bool is_over{false};
   std::string violation{};  ///< the first
 
