@@ -42,7 +42,8 @@ void add_agent_options(verb_parser& verb, agent_options& to) {
                  "master.")
       ->delimiter(',');
   verb.add_value("--name", "NAME", to.name,
-                 "This machine's node name and replica name. Default: the name in its certificate, or its host name.");
+                 "This machine's node name and replica name. Default: the name in its certificate, the name that its "
+                 "data directory remembers, or its host name.");
   verb.add_value("--bind", "ADDRESS", to.bind,
                  "This machine's own address, on which it listens for other machines. Default: the local address that "
                  "routes to the --join hosts, or 127.0.0.1.");

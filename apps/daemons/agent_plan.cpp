@@ -335,7 +335,6 @@ result<agent_plan> plan_agent(const config::agent_command_line& line) {
   auto& options = plan.options;
   options.is_server |= options.is_dev;
   options.runs_programs |= options.is_dev;
-  plan.starts_as_master = options.etcd.empty() && (options.join.empty() || line.start.force || line.start.read_only);
   if (options.data.empty() && !options.is_dev) {
     const auto folder = default_data_folder();
     if (!folder) return fail(folder.error());

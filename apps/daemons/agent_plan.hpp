@@ -24,8 +24,9 @@ struct agent_plan {
   config::agent_options options{};        ///< `name`, `bind` and `client` are set, and paths are absolute
   std::vector<server_address> servers{};  ///< from --join
   bool is_beyond_loopback{false};
-  bool may_run_programs{true};  ///< false if the certificate forbids programs
-  bool starts_as_master{false};
+  bool may_run_programs{true};   ///< false if the certificate forbids programs
+  bool starts_as_master{false};  ///< set by the caller of `plan_agent`, because it depends on the stored data
+  std::string name_warning{};
 
   /// Whether the agent uses the network with --insecure. Any host could then pose as a replica and tell the agent to
   /// run programs.

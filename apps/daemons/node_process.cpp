@@ -11,6 +11,7 @@
 #include "apps/common/application_file.hpp"
 #include "apps/daemons/daemon_certificate.hpp"
 #include "apps/daemons/host_names.hpp"
+#include "apps/daemons/machine_name.hpp"
 #include "apps/daemons/port_check.hpp"
 #include "muster/grid/agent/definition_folder.hpp"
 #include "muster/grid/daemon/encrypted_key.hpp"
@@ -183,6 +184,7 @@ result<void> node_process::open(std::function<void()> on_ready) {
   if (auto opened = open_communicator(); !opened) return opened;
   if (auto opened = driver_.open(); !opened) return opened;
   store_host_names(std::filesystem::path{settings_.data_directory} / "muster");
+  if (remembers_name_) store_machine_name(settings_.data_directory, settings_.name);
   auto inherited = std::move(inherited_);
   return open_registry().and_then([&] { return open_local_locator(inherited); }).and_then([&] {
     return open_agent(std::move(inherited));

@@ -31,6 +31,8 @@ class node_process final : public daemon_process {
   /// Sets a callback that runs every few seconds while the machine has lost the agent's address (see `machine_watch`).
   /// Call it before `open`.
   void on_address_lost(std::function<void()> react) { on_address_lost_ = std::move(react); }
+  /// Makes `open` store the node's name in the data directory (machine_name.hpp).
+  void remember_name() noexcept { remembers_name_ = true; }
   void make_stop_interactive() noexcept { driver_.make_stop_interactive(); }
   [[nodiscard]] result<void> check() override;
   void inherit(os::passed_sockets&& sockets) override { inherited_ = std::move(sockets); }
@@ -77,6 +79,7 @@ class node_process final : public daemon_process {
   net::own_certificate certificate_;
   std::function<void()> on_ready_;
   std::function<void()> on_address_lost_;
+  bool remembers_name_{false};
   bool has_printed_ready_{false};
   std::function<std::string(const first_contact&)> greeting_;
   os::passed_sockets inherited_;

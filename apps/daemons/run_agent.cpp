@@ -10,7 +10,9 @@
 
 #include "apps/common/unused_options.hpp"
 #include "apps/daemons/agent_plan.hpp"
+#include "apps/daemons/machine_name.hpp"
 #include "apps/daemons/node_process.hpp"
+#include "apps/daemons/recovery_options.hpp"
 #include "apps/subcommands.hpp"
 #include "muster/grid/daemon/settings/property_reference.hpp"
 #include "muster/ice/base/properties.hpp"
@@ -116,6 +118,26 @@ void warn_of_unused_agent_options(const config::agent_command_line& line, const 
   warn_of_unused_among(line.properties, {"IceGridAdmin."}, "on an agent");
 }
 
+/// Adapts the plan to what earlier starts have left in the data directory: the spent recovery options, and the name.
+result<void> consider_stored_data(agent_plan& plan, config::agent_command_line& line,
+                                  const config::property_map& given) {
+  auto& options = plan.options;
+  const auto path_of = [&](const std::string& property, const char* folder) {
+    return given.contains(property) ? given.at(property) : options.data + folder;
+  };
+  const auto database = path_of("IceGrid.Registry.LMDB.Path", "/registry");
+  if (!options.is_dev) drop_spent_options(line.start, database);
+  plan.starts_as_master = options.etcd.empty() && (options.join.empty() || line.start.force || line.start.read_only);
+  if (given.contains("IceGrid.Node.Name")) return {};
+  const bool names_replica = options.is_server && !given.contains("IceGrid.Registry.ReplicaName");
+  const auto remembered = recall_machine_name(path_of("IceGrid.Node.Data", "/node"), names_replica ? database : "");
+  const bool is_explicit = !line.options.name.empty() || !options.tls.empty();
+  return choose_machine_name(options.name, is_explicit, remembered).transform([&](const chosen_name& chosen) {
+    options.name = chosen.name;
+    plan.name_warning = chosen.warning;
+  });
+}
+
 }  // namespace
 
 int run_agent(std::string_view program, const std::vector<std::string>& arguments) {
@@ -129,7 +151,6 @@ int run_agent(std::string_view program, const std::vector<std::string>& argument
     case action::list_properties: fmt::print("{}", config::node_property_reference()); return 0;
     case action::run: break;
   }
-  drop_recovery_after_reload(line->start);
   // Imply --force with --dev, so that a development agent never joins a real grid and copies its data.
   line->start.force |= line->options.is_dev;
 
@@ -147,7 +168,9 @@ int run_agent(std::string_view program, const std::vector<std::string>& argument
   line->start.warns_of_security = false;  // the startup banner already has the security warnings
   const auto load = [&](agent_plan& adapted) {
     return load_daemon_configuration(line->properties, config::daemon_kind::node, line->start, [&](const auto& given) {
-      return consider_properties(adapted, given).transform([&] {
+      const auto considered =
+          consider_properties(adapted, given).and_then([&] { return consider_stored_data(adapted, *line, given); });
+      return considered.transform([&] {
         auto own = properties_of(adapted, given);
         warn_of_unused_agent_options(*line, own, given);
         return own;
@@ -156,8 +179,9 @@ int run_agent(std::string_view program, const std::vector<std::string>& argument
   };
   const auto loaded = load(*plan);
   if (!loaded) return fail_start(program, loaded.error());
-  const auto parsed = config::read_node_settings(loaded->properties, line->start);
+  auto parsed = config::read_node_settings(loaded->properties, line->start);
   if (!parsed) return fail_start(program, {parsed.error().code, loaded->explain(parsed.error().message)});
+  if (!plan->name_warning.empty()) parsed->warnings.push_back(plan->name_warning);
   if (plan->options.prints_config) {
     for (const auto& warning : loaded->warnings) print_warning(program, loaded->explain(warning));
     for (const auto& [name, value] : loaded->properties) {
@@ -173,6 +197,7 @@ int run_agent(std::string_view program, const std::vector<std::string>& argument
     auto process = std::make_unique<node_process>(parsed->settings, loaded->properties, /*deploy=*/std::nullopt, log,
                                                   process_lifetime);
     if (parsed->settings.agent) process->set_greeting(std::bind_front(greeting_of, *plan, parsed->settings));
+    if (parsed->settings.name == plan->options.name) process->remember_name();
     if (plan->options.is_dev) process->make_stop_interactive();
     // Reload a client agent when its address changes, so that it picks the new one. A server agent keeps its address,
     // because the other machines look for it there.
