@@ -965,7 +965,12 @@ components:
           type: array
           description: The servers of the problem `servers_kept`. Absent if there are none.
           items: {type: object, properties: {application: {type: string}, server: {type: string}}}
-        address: {type: string}
+        address:
+          type: [string, "null"]
+          description: The address that the machine's agent advertises, or else the one from which its node connects.
+        certificate_expires:
+          type: [string, "null"]
+          description: When the node's own certificate expires. Null if the node is down, or has no certificate.
         system: {type: string}
         processors: {type: integer}
         data_directory: {type: string}
