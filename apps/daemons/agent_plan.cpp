@@ -410,6 +410,7 @@ config::property_map properties_of(const agent_plan& plan, const config::propert
   if (options.is_dev && ::geteuid() == 0) {
     out.insert({{"IceGrid.Node.AllowRunningServersAsRoot", "1"}, {"Muster.Node.DefaultUser", "root"}});
   }
+  if (!options.advertise.empty()) out["Muster.Agent.BoundAddress"] = options.bind;
   if (options.requires_token) out["Muster.Agent.Http.RequireToken"] = "1";
   if (!options.services.empty()) out["Muster.Agent.Services.Directory"] = options.services;
   if (options.runs_scripts) out["Muster.Agent.Services.ScriptChecks"] = "1";

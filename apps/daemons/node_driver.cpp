@@ -141,6 +141,8 @@ grid_node::options node_driver::core_options(const Ice::CommunicatorPtr& communi
           .traces_replicas = settings_.trace.replica > 0,
           .is_drained = was_drained(),
           .is_agent = agent_.has_value(),
+          .bound_address = settings_.agent ? settings_.agent->bound_address : "",
+          .advertised_address = settings_.agent ? settings_.agent->advertised_address() : "",
           .runs_programs = settings_.runs_programs,
           .grid = found_.grid,
           .former_grid = found_.former_grid,
@@ -160,10 +162,11 @@ void node_driver::start(const Ice::CommunicatorPtr& communicator,
   if (ice::requires_roles(*communicator)) {
     gate_.emplace(ice::install_revocation_gate(communicator, log_)).set(found_.revoked);
   }
-  links_.emplace(
-      communicator, ice::replica_connector::options{settings_.instance_name, requires_tls},
-      ice::replica_connector::handlers{input_callback(&node::handle_connected), input_callback(&node::handle_message),
-                                       input_callback(&node::handle_closed), nat_check_of(settings_, log_)});
+  links_.emplace(communicator, ice::replica_connector::options{settings_.instance_name, requires_tls},
+                 ice::replica_connector::handlers{
+                     input_callback(&node::handle_connected), input_callback(&node::handle_message),
+                     input_callback(&node::handle_closed),
+                     settings_.agent ? nat_check_of(settings_, log_) : input_callback(&node::handle_seen_address)});
   search_.emplace(communicator->getDefaultLocator(), settings_.instance_name, log_,
                   input_callback(&node::handle_replica_found));
   if (local_locator_ != nullptr) search_->ask_all_locators();
@@ -322,17 +325,13 @@ void node_driver::perform(const grid_node::remote_call& call) {
 }
 
 void node_driver::perform(const grid_node::check_port& call, const call_answer& finish) {
-  checks_.run(call.check, [this, call, finish](const result<void>& outcome) {
+  const auto look_for_warning = [this, call, finish](const result<void>& outcome) {
     if (!outcome || !call.wants_warning) return finish(outcome.transform([] { return std::string{}; }));
-    auto address = call.listed_address.value_or("");
-    if (call.listed_address && address.empty() && settings_.agent) {
-      address = settings_.agent->address;
-      // Calls to an address behind NAT arrive at the local address that routes to it.
-      if (!os::may_be_own_address(address)) address = os::source_address_toward(address);
-    }
-    const probes::listing listed{address, call.must_listen_there, call.listed_ports.number, call.listed_ports.named};
-    probes::find_check_warning(checks_, call.check, listed, finish);
-  });
+    const probes::listing listed{call.listed_address, call.bound_address, call.must_listen_there,
+                                 call.listed_ports.number, call.listed_ports.named};
+    probes::find_check_warning(checks_, call.check.value_or(descriptor::health_check{}), listed, finish);
+  };
+  call.check ? checks_.run(*call.check, look_for_warning) : look_for_warning({});
 }
 
 void node_driver::perform(const grid_node::read_error_output& call, const call_answer& finish) {

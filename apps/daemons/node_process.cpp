@@ -196,12 +196,14 @@ result<void> node_process::open_local_locator(os::passed_sockets& inherited) {
   const bool uses_tls = ice::has_secure_endpoint(settings_.endpoints) ||
                         ice::has_secure_endpoint(settings_.locator.default_locator) ||
                         (settings_.registry && ice::has_secure_endpoint(settings_.registry->endpoints.server));
-  auto opened = local_locator::server::open({.wanted = *settings_.local_locator,
-                                             .instance_name = settings_.instance_name,
-                                             .directory = std::filesystem::path{settings_.data_directory} / "muster",
-                                             .checks_callers = uses_tls,
-                                             .grid = std::bind_front(&node_driver::view, &driver_)},
-                                            inherited, log_);
+  auto opened =
+      local_locator::server::open({.wanted = *settings_.local_locator,
+                                   .instance_name = settings_.instance_name,
+                                   .directory = std::filesystem::path{settings_.data_directory} / "muster",
+                                   .checks_callers = uses_tls,
+                                   .advertised_address = settings_.agent ? settings_.agent->advertised_address() : "",
+                                   .grid = std::bind_front(&node_driver::view, &driver_)},
+                                  inherited, log_);
   if (!opened) return fail(opened.error().code, "Muster.Node.Locator.Endpoint: {}", opened.error().message);
   locator_ = *std::move(opened);
   driver_.use_local_locator(*locator_);

@@ -53,6 +53,7 @@ class NamedPortsTest(RunTest):
     def test_a_copy_that_refuses_callers_at_another_loopback_address_gets_a_warning(self):
         self.grid.add_agent("b", "--run-programs", "--Muster.Agent.Address=127.0.0.2", self.agent).start()
         self.assertRegex(self.muster("run", "web", "--on", "b", "--", "./web", "{port}"), "127.0.0.2.*is unreachable")
+        wait_equal(lambda: self.agent.dig("+short", "web.service.consul").split(), ["127.0.0.1"])
 
     def test_a_named_port_that_listens_only_on_loopback_gets_a_warning(self):
         self.grid.add_agent("b", "--run-programs", "--Muster.Agent.Address=127.0.0.2", self.agent).start()

@@ -188,7 +188,7 @@ class SurroundingsTest(RunTest):
         run("ip", "address", "add", "10.0.0.1/32", "dev", "lo")
         self.start_server(Muster__Agent__Address="10.0.0.1")
         self.assertRegex(self.muster("run", "web", "--check", "tcp", "--", "./web"),
-                         r"warning: 'web-1': it is listed at 10.0.0.1:\d+, but listens only on loopback")
+                         r"warning: 'web-1': its address 10.0.0.1:\d+ is unreachable, .* only on loopback")
         self.assertNotIn("warning", self.muster("run", "all", "--check", "tcp", "--", "./web", "host=0.0.0.0"))
         self.assertRegex(self.muster("run", "all", "--check", "tcp", "--grace", "3s", "--delay", 0, "--", "./web",
                                      status=1), "update was rolled back.*only on loopback")

@@ -6,6 +6,7 @@
 #include "muster/grid/locator/balancing.hpp"
 #include "muster/grid/locator/replies.hpp"
 #include "muster/grid/locator/requests.hpp"
+#include "muster/grid/node/advertised_endpoints.hpp"
 #include "muster/grid/node/processes/listening_process.hpp"
 #include "muster/grid/node/processes/process_list.hpp"
 
@@ -94,6 +95,24 @@ void own_servers::locate(const call_pointer& call, search how, const std::functi
                     inbox->post([=, this] { locate(call, search::active_member, otherwise); });
                   });
   });
+}
+
+void own_servers::relay(const call_pointer& call, const ice_answer& answer, const std::string& advertised) {
+  if (advertised.empty() || answer.status != reply_status::ok) return call->answer(answer);
+  const auto request = locator::read_string(call->request.params);
+  const auto found = locator::read_proxy(answer.body);
+  if (!request || !found || !catalog::endpoints_text(found->params.view()).contains(advertised)) {
+    return call->answer(answer);
+  }
+  find(std::string{request->params},
+       [=, version = request->version](const std::vector<grid_node::own_server>& servers) {
+         std::vector<node_protocol::active_adapter> own;
+         for (const auto& server : servers) own.append_range(server.status.adapters);
+         ice_answer local;
+         locator::append_proxy_reply(version, grid_node::with_local_hosts(found->params, advertised, own).content(),
+                                     local.body);
+         call->answer(local);
+       });
 }
 
 void own_servers::take_registration(const call_pointer& call, const std::function<void()>& otherwise) {

@@ -37,6 +37,9 @@ class own_servers {
   /// Answers `findAdapterById`. Calls `otherwise` unless an enabled server of this node has an active adapter with this
   /// id or in this replica group. If there is none, `search::with_activation` first tries to start an on-demand server.
   void locate(const call_pointer& call, search how, const std::function<void()>& otherwise);
+  /// Passes on a replica's answer to `findAdapterById`. If it lists servers of this node at the `advertised` address,
+  /// the caller gets their own endpoints instead, because a machine behind NAT may be unable to reach that address.
+  void relay(const call_pointer& call, const ice_answer& answer, const std::string& advertised);
   /// Handles the operations of `LocatorRegistry`. Calls `otherwise` if a replica must handle the registration.
   void take_registration(const call_pointer& call, const std::function<void()>& otherwise);
 

@@ -227,7 +227,8 @@ class threaded_server final : public server {
       if (stored && own_objects_.find(*stored) != nullptr) own_objects_.note(*stored, answer);
     }
     constexpr std::size_t null_reply_bytes = locator::encapsulation_header_bytes + sizeof locator::null_proxy;
-    if (!is_for_adapter(call->request) || answer.body.size() != null_reply_bytes) return call->answer(answer);
+    if (!is_for_adapter(call->request)) return call->answer(answer);
+    if (answer.body.size() != null_reply_bytes) return servers_->relay(call, answer, options_.advertised_address);
     // The replica has answered with a null proxy. Check this node's servers too, because the replica may not know yet
     // of an adapter that has just registered here.
     servers_->locate(call, own_servers::search::active_adapter, [call, answer] { call->answer(answer); });

@@ -23,6 +23,7 @@ class server {
     std::string instance_name{};
     std::filesystem::path directory{};  ///< for `locator-port`, `locator-answers` and `locator-objects`
     bool checks_callers{false};         ///< verify which process registers an adapter; set if the grid uses TLS
+    std::string advertised_address{};   ///< see `grid_node::options::advertised_address`
     std::function<std::shared_ptr<const grid_node::grid_view>()> grid{};  ///< any thread may call it
   };
   struct ports {

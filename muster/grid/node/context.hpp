@@ -47,6 +47,8 @@ struct context {
   /// The subset of `listeners` that passed their check without a warning, which shows that they did not listen only on
   /// loopback.
   std::map<std::string, std::set<std::string>> reachable_listeners{};
+  /// The address of this machine at which the callers of its services arrive. Empty while it is unknown.
+  std::string bound_address{settings.bound_address};
 
   [[nodiscard]] std::int64_t wall_clock_ms() const noexcept {
     return (now.time_since_epoch() + wall_clock_offset) / std::chrono::milliseconds{1};

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "muster/config/ip_network.hpp"
+#include "muster/grid/node/advertised_endpoints.hpp"
 #include "muster/grid/node/newer_servers.hpp"
 
 namespace muster::grid_node {
@@ -339,6 +341,13 @@ void node::handle_call_done(const call_done& done, instant now) {
 void node::handle_process_ended(const process_ended& ended, instant now) { pass_to_server(ended, now); }
 void node::handle_process_replaced(const process_replaced& replaced, instant now) { pass_to_server(replaced, now); }
 
+void node::handle_seen_address(const std::string& address, instant now) {
+  shared_.now = now;
+  const auto parsed = config::parse_ip_address(address);
+  if (!parsed || parsed->is_loopback() || std::exchange(shared_.bound_address, address) == address) return;
+  for (const auto& [id, record] : servers_) advance(id);
+}
+
 void node::handle_stop(instant now) {
   shared_.now = now;
   shared_.is_stopping = true;
@@ -439,7 +448,8 @@ void node::send_reports() {
   node_protocol::report changes{.runs_programs = shared_.settings.runs_programs};
   for (const auto& id : std::exchange(dirty_servers_, {})) {
     auto& record = servers_.at(id);
-    const auto status = record.life_cycle.status();
+    auto status = record.life_cycle.status();
+    if (const auto& plan = record.life_cycle.plan()) advertise_endpoints(status.adapters, *plan, shared_.settings);
     // If the server was left by an earlier node process, do not report it to the agent until the node has its plan.
     const bool is_known = record.last_reported || record.life_cycle.is_assigned() ||
                           status.state == node_protocol::server_state::destroyed;

@@ -50,6 +50,8 @@ class node {
     shared_.wall_clock_offset = wall_clock - now.time_since_epoch();
   }
   void handle_condition(node_protocol::daemon_condition condition, instant now);
+  /// Sets the address at which a replica sees this node. Without an agent, the node's services are listed there.
+  void handle_seen_address(const std::string& address, instant now);
   /// Records why a reload was rejected. The node reports the reason until its process exits.
   void handle_reload_refused(std::string reason, instant now);
   /// Forwards the servers' memory and CPU usage to the replicas.

@@ -28,6 +28,8 @@ struct options {
   bool traces_replicas{false};            ///< log each message in which a replica assigns servers to this node
   bool is_drained{false};                 ///< whether the node is drained, as last stored on disk
   bool is_agent{false};                   ///< the node is part of an agent, which uses the node's links to replicas
+  std::string bound_address{};            ///< the agent's own address; empty for a node without an agent
+  std::string advertised_address{};       ///< the address at which other machines reach `bound_address`, if it differs
   /// Whether this node may run programs. The class `node` only reports this setting to the replicas, and does not
   /// enforce it.
   bool runs_programs{true};

@@ -63,6 +63,9 @@ struct process_run {
     std::string failure{};                      ///< why the health check fails; empty if it does not
     bool has_passed{false};
     node_protocol::check_warning warning{};
+    /// The `context::bound_address` for which the listed port has answered, or is being tested.
+    std::string probed_address{};
+    std::uint64_t probe_ticket{0};             ///< identifies a test of the listed port that is not part of a check
     std::optional<instant> unchecked_since{};  ///< since when the node has been unable to run the check
   };
 

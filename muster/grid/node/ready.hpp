@@ -46,13 +46,13 @@ struct ping_adapter {
 
 /// Runs a health check that does not use Ice, such as a TCP or HTTP check.
 struct check_port {
-  descriptor::health_check check;
+  std::optional<descriptor::health_check> check;  ///< nullopt to look only for a warning
   /// Whether a passing check should return its warning, if any, in `call_done::text`. Set while the process is
   /// starting.
   bool wants_warning{false};
-  /// The address that service discovery lists, if the checked port belongs to a service. An empty string means the
-  /// machine's address.
-  std::optional<std::string> listed_address{};
+  /// The address that service discovery lists, and `context::bound_address`. Both are empty if no port is to be tested.
+  std::string listed_address{};
+  std::string bound_address{};
   bool must_listen_there{false};  ///< if false, not listening on `listed_address` causes only a warning
   node_protocol::chosen_port listed_ports{};
 };

@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <charconv>
 
+#include "muster/grid/catalog/descriptor/service_properties.hpp"
+#include "muster/grid/node/protocol/peer_texts.hpp"
+
 namespace muster::grid_node {
 namespace {
 
@@ -18,6 +21,9 @@ constexpr duration probation_min = std::chrono::seconds{10};
 constexpr duration probation_max = std::chrono::minutes{10};
 /// How long a server keeps its last health status while the node cannot run its check.
 constexpr duration unchecked_time_max = std::chrono::minutes{1};
+/// Bounds for the pause between two tests of a port whose server has no check. The pause grows with the process's age.
+constexpr duration probe_pause_min = std::chrono::milliseconds{100};
+constexpr duration probe_pause_max = std::chrono::seconds{5};
 constexpr duration output_wait_max = std::chrono::seconds{2};
 
 }  // namespace
@@ -25,13 +31,12 @@ constexpr duration output_wait_max = std::chrono::seconds{2};
 void server_health::advance(process_run& run) {
   if (!run.is_active()) return;
   if (effects_.now() >= *run.activation_time + probation_) reset_failure_count();
-  if (check_ && run.checks.tickets.empty() && effects_.now() >= run.checks.due_at) begin_check(run);
+  if (effects_.now() >= next_check_at(run)) begin_check(run);
 }
 
 instant server_health::next_deadline(const process_run& run) const noexcept {
   if (!run.is_active()) return instant_never;
-  return std::min(failure_count_ != 0 ? *run.activation_time + probation_ : instant_never,
-                  check_ && run.checks.tickets.empty() ? run.checks.due_at : instant_never);
+  return std::min(failure_count_ != 0 ? *run.activation_time + probation_ : instant_never, next_check_at(run));
 }
 
 void server_health::describe(const std::optional<process_run>& run, node_protocol::server_status& out) const {
@@ -123,7 +128,8 @@ bool server_health::configure(shared_plan plan, const start_facts& start) {
   set_service(std::string{value_of("Muster.Service.Name")});
   // The master validates these properties. If an older master has let invalid ones through, the server has no check.
   auto check = descriptor::read_server_check(value_of, start.port, start.more_ports).value_or(std::nullopt);
-  is_check_implied_ = !check && !traits_.uses_ice && traits_.has_chosen_port && value_of("Muster.Check.Implied") != "0";
+  is_unchecked_ = descriptor::is_unchecked(value_of);
+  is_check_implied_ = !check && !traits_.uses_ice && traits_.has_chosen_port && !is_unchecked_;
   if (is_check_implied_) {
     const auto with_check = [&](const std::string& name) {
       return name == "Muster.Check" ? "tcp:{port}" : value_of(name);
@@ -155,23 +161,39 @@ std::optional<duration> server_health::warm_up_pause(const process_run& run) con
 
 bool server_health::checks_listed_port() const {
   const auto is_checked = [this](const auto& named) { return named.second == check_->port; };
-  return listed_.number != 0 && (check_->port == listed_.number || std::ranges::any_of(listed_.named, is_checked));
+  return check_ && listed_.number != 0 &&
+         (check_->port == listed_.number || std::ranges::any_of(listed_.named, is_checked));
+}
+
+check_port server_health::begin_probe(process_run& run) const {
+  check_port call{.check = std::nullopt, .wants_warning = true, .listed_ports = listed_};
+  if (listed_.number == 0) return call;
+  call.listed_address = descriptor::properties_of(*plan_)("Muster.Service.Address");
+  call.bound_address = run.checks.probed_address = effects_.shared.bound_address;
+  return call;
 }
 
 void server_health::begin_check(process_run& run) {
   auto& checks = run.checks;
-  checks.due_at = effects_.now() + check_->interval;
-  if (check_->protocol != descriptor::check_protocol::ice) {
+  const duration probe_pause =
+      std::clamp((effects_.now() - *run.activation_time) / 2, probe_pause_min, probe_pause_max);
+  checks.due_at = effects_.now() + (check_ ? check_->interval : probe_pause);
+  if (check_ && check_->protocol != descriptor::check_protocol::ice) {
     const bool may_open_ports = !listed_.named.empty() && effects_.now() < *run.activation_time + check_->grace;
-    check_port call{*check_, /*wants_warning=*/!checks.has_passed || (may_open_ports && checks.warning.text.empty())};
-    if (checks_listed_port()) call.listed_address = descriptor::properties_of(*plan_)("Muster.Service.Address");
-    call.listed_ports = listed_;
+    const bool wants_warning = !checks.has_passed || (may_open_ports && checks.warning.text.empty()) ||
+                               doubts_listed_port(run) ||
+                               node_protocol::says_program_is_unreachable(checks.warning.text);
+    auto call = wants_warning ? begin_probe(run) : check_port{};
+    call.check = check_;
     // Once a copy of this service was reachable at its address in service discovery, new processes must be too.
     // Otherwise an update that listens only on loopback would replace all working copies.
-    call.must_listen_there = !checks.has_passed && effects_.shared.reachable_listeners.contains(service_);
+    call.must_listen_there =
+        !checks.has_passed && checks_listed_port() && effects_.shared.reachable_listeners.contains(service_);
     checks.tickets.insert(effects_.call_remote(std::move(call)));
     return;
   }
+  if (doubts_listed_port(run)) checks.probe_ticket = effects_.call_remote(begin_probe(run));
+  if (!check_) return;
   const auto ping = [&](const catalog::encoded_proxy& proxy) {
     checks.tickets.insert(effects_.call_remote(ping_adapter{proxy, check_->timeout}));
   };
@@ -185,16 +207,30 @@ void server_health::note_passed_check(process_run::check_results& checks, const 
   checks.failure_count = 0;
   if (!std::exchange(checks.has_passed, true) && !traits_.uses_ice && checks_listed_port()) {
     effects_.shared.listeners[service_].insert(effects_.id);
-    if (warning.empty()) effects_.shared.reachable_listeners[service_].insert(effects_.id);
+    if (warning.empty() && !checks.probed_address.empty()) {
+      effects_.shared.reachable_listeners[service_].insert(effects_.id);
+    }
   }
   if (!std::exchange(checks.failure, {}).empty()) effects_.log(severity::info, "server_check_passed");
-  if (warning.empty()) return;
-  checks.warning.text = warning;
+  if (check_->protocol != descriptor::check_protocol::ice) note_warning(checks, warning);
+}
+
+void server_health::note_warning(process_run::check_results& checks, std::string warning) {
+  // The port is tested again until it answers, so only a warning about it ends before the process does.
+  if (warning.empty() && !node_protocol::says_program_is_unreachable(checks.warning.text)) return;
+  if (node_protocol::says_program_is_unreachable(warning)) {
+    checks.probed_address.clear();
+    // A port that answers nowhere, and that no check calls, may be for UDP or may open later.
+    if (!checks_listed_port() && node_protocol::listening_address_in(warning).empty()) warning.clear();
+  }
+  if (std::exchange(checks.warning.text, warning) == warning || warning.empty()) return;
   effects_.log(severity::warning, "server_check_doubtful").with("message", warning);
 }
 
 bool server_health::finish_check(process_run& run, const call_done& done) {
+  if (done.ticket == run.checks.probe_ticket) note_warning(run.checks, done.text);
   if (run.checks.tickets.erase(done.ticket) == 0) return false;
+  if (done.failure) run.checks.probed_address.clear();
   if (!done.failure || done.failure->code != errc::limit_exceeded) return judge_check(run, done);
   // The node is out of file descriptors or memory. That says nothing about the server, so do not restart it.
   if (!run.checks.unchecked_since) {

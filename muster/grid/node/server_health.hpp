@@ -73,6 +73,16 @@ class server_health {
   /// Whether the check calls one of the ports that service discovery lists.
   [[nodiscard]] bool checks_listed_port() const;
   void reset_failure_count() noexcept;
+  /// Whether the node has yet to see the listed port answer at the machine's address.
+  [[nodiscard]] bool doubts_listed_port(const process_run& run) const noexcept {
+    return listed_.number != 0 && !is_unchecked_ && run.checks.probed_address != effects_.shared.bound_address;
+  }
+  [[nodiscard]] instant next_check_at(const process_run& run) const noexcept {
+    return (check_ || doubts_listed_port(run)) && run.checks.tickets.empty() ? run.checks.due_at : instant_never;
+  }
+  /// Begins to test the listed port. The caller sends the returned call, and may add a check to it.
+  [[nodiscard]] check_port begin_probe(process_run& run) const;
+  void note_warning(process_run::check_results& checks, std::string warning);
   void set_service(std::string name);
   void begin_check(process_run& run);
   void note_passed_check(process_run::check_results& checks, const std::string& warning);
@@ -86,6 +96,7 @@ class server_health {
   std::string service_;  ///< the name of the server's service; empty if it has none
   std::optional<descriptor::health_check> check_;
   bool is_check_implied_{false};
+  bool is_unchecked_{false};
 
   node_protocol::server_fault fault_{node_protocol::server_fault::none};
   node_protocol::server_failure last_failure_;

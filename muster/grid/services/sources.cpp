@@ -36,12 +36,10 @@ std::shared_ptr<const catalog::registration> record_of(service_instance describe
 /// loopback address.
 void set_endpoint(service_instance& described, byte_view proxy) {
   for (const auto& endpoint : catalog::ip_endpoints_of(catalog::trusted_view(proxy))) {
-    const auto address = config::parse_ip_address(endpoint.host);
-    const bool is_loopback = address && address->is_loopback();
-    if (!endpoint.uses_tcp() || (is_loopback && !described.address.empty())) continue;
+    if (!endpoint.uses_tcp() || (is_loopback(endpoint.host) && !described.address.empty())) continue;
     described.address = endpoint.host;
     described.port = static_cast<std::uint16_t>(endpoint.port);
-    if (!is_loopback) return;
+    if (!is_loopback(endpoint.host)) return;
   }
 }
 
@@ -127,6 +125,27 @@ verdict judge_by(const catalog::service_check& worst, std::string_view subject) 
   return {last.status, fmt::format("{}{}{}", cause, excerpt.empty() ? "" : ": ", excerpt)};
 }
 
+/// Fails a passing instance that is listed at a loopback address, if other machines would get that address.
+instance for_callers(instance one, audience callers) {
+  if (callers == audience::one_machine || one.verdict.status != health::passing || !is_loopback(one.address())) {
+    return one;
+  }
+  one.verdict =
+      failing(fmt::format("it is listed only on loopback ({}), so other machines cannot call it", one.address()));
+  // This is no problem for an adapter, because Ice clients on its machine still get it from the locator.
+  one.may_fail |= one.source == source::ice;
+  return one;
+}
+
+/// Applies a node's finding that its program answers only at another address than the listed one. A program on loopback
+/// is then listed there, and only callers on one machine can use it.
+void apply_warning(const std::string& warning, audience callers, service_instance& described, verdict& judged) {
+  const auto found_at = node_protocol::listening_address_in(warning);
+  if (found_at.empty() || judged.status != health::passing) return;
+  if (is_loopback(found_at)) described.address = found_at;
+  if (!is_loopback(found_at) || callers == audience::several_machines) judged = failing(warning);
+}
+
 void add_named_ports(service_instance& described, named_ports chosen) {
   if (chosen.empty()) return;
   chosen[descriptor::default_port_name] = described.port;
@@ -136,6 +155,11 @@ void add_named_ports(service_instance& described, named_ports chosen) {
 }
 
 }  // namespace
+
+bool is_loopback(std::string_view host) {
+  const auto address = config::parse_ip_address(host);
+  return address && address->is_loopback();
+}
 
 instance instance_of(const std::shared_ptr<const catalog::registration>& record) {
   return {source::registered, record,
@@ -178,16 +202,18 @@ instance instance_of(const actor_offer& offer) {
           offer.is_reachable ? verdict{} : failing("its node is unreachable"), offer.node};
 }
 
-instance instance_of(const catalog::adapter& adapter, const catalog::withdrawal* withdrawn) {
+instance instance_of(const catalog::adapter& adapter, const catalog::withdrawal* withdrawn, audience callers) {
   const auto name = adapter.replica_group().empty() ? adapter.id() : adapter.replica_group();
   service_instance described{.name = std::string{name}, .id = std::string{adapter.id()}};
   set_endpoint(described, adapter.proxy());
-  return {source::ice, record_of(std::move(described)), withdrawn != nullptr ? failing(withdrawn->reason) : verdict{}};
+  const auto judged = withdrawn != nullptr ? failing(withdrawn->reason) : verdict{};
+  return for_callers({source::ice, record_of(std::move(described)), judged}, callers);
 }
 
 std::vector<instance> instances_of(const descriptor::server_entry& server,
                                    const std::vector<const descriptor::adapter_entry*>& adapters,
-                                   const deployment::grid_state& grid, const catalog::host* agent, bool has_failed) {
+                                   const deployment::grid_state& grid, const catalog::host* agent, bool has_failed,
+                                   audience callers) {
   auto declared = declared_by(server, grid.nodes.find(server.node), agent);
   const auto traits = traits_of(server);
   // A server starts on demand if a lookup of its service name can start it (`wakes_by_name`), or if it has adapters
@@ -210,17 +236,25 @@ std::vector<instance> instances_of(const descriptor::server_entry& server,
                                .tags = declared.tags,
                                .meta = declared.meta};
     if (const auto* active = grid.activity.adapters.find(adapter->id)) set_endpoint(described, active->proxy());
-    out.push_back(
-        {source::ice, record_of(std::move(described)), judge(adapter), server.node, server.id, may_fail || is_member});
+    out.push_back(for_callers(
+        {source::ice, record_of(std::move(described)), judge(adapter), server.node, server.id, may_fail || is_member},
+        callers));
   }
   if (declared.name.empty()) return out;
   declared.id = server.id;
+  auto judged = judge(/*adapter=*/nullptr);
+  const bool serves = judged.status == health::passing;
+  const descriptor::property_index properties{server.server->propertySet.properties};
+  const bool is_unchecked = descriptor::is_unchecked([&](const std::string& name) { return properties[name]; });
   if (const auto* reported = grid.servers.find(server.id); reported != nullptr) {
     if (traits.has_chosen_port) declared.port = reported->status.port.number;
     add_named_ports(declared, reported->status.port.named);
+    if (!is_unchecked) apply_warning(reported->status.warning.text, callers, declared, judged);
   }
-  out.push_back(
-      {source::deployed, record_of(std::move(declared)), judge(/*adapter=*/nullptr), server.node, server.id, may_fail});
+  // A program that has started on demand and serves can only fail for its address, and no later start would fix that.
+  instance own_port{source::deployed,   record_of(std::move(declared)), judged, server.node, server.id,
+                    may_fail && !serves};
+  out.push_back(is_unchecked ? std::move(own_port) : for_callers(std::move(own_port), callers));
   return out;
 }
 

@@ -15,11 +15,17 @@
 /// leave `instance::history` empty.
 namespace muster::services {
 
+/// Where the callers of a grid's services are. A loopback address serves them only if they all share one machine.
+enum class audience : std::uint8_t { one_machine, several_machines };
+
+[[nodiscard]] bool is_loopback(std::string_view host);
+
 [[nodiscard]] instance instance_of(const std::shared_ptr<const catalog::registration>& record);
 [[nodiscard]] instance instance_of(const actor_offer& offer);
 /// Converts a dynamically registered Ice adapter into a service instance. `withdrawn` is null unless the adapter was
 /// withdrawn because it failed its check.
-[[nodiscard]] instance instance_of(const catalog::adapter& adapter, const catalog::withdrawal* withdrawn);
+[[nodiscard]] instance instance_of(const catalog::adapter& adapter, const catalog::withdrawal* withdrawn,
+                                   audience callers = audience::one_machine);
 
 /// Returns the instance that represents a replica in the built-in service `consul`.
 [[nodiscard]] instance instance_of_replica(const std::string& name, const service_instance& described);
@@ -37,7 +43,8 @@ void for_each_hosted_change(const catalog::hosted* before, const catalog::hosted
 [[nodiscard]] std::vector<instance> instances_of(const descriptor::server_entry& server,
                                                  const std::vector<const descriptor::adapter_entry*>& adapters,
                                                  const deployment::grid_state& grid,
-                                                 const catalog::host* agent = nullptr, bool has_failed = false);
+                                                 const catalog::host* agent = nullptr, bool has_failed = false,
+                                                 audience callers = audience::one_machine);
 
 /// Updates a deployed instance with the status from its own node, independently of any replica.
 [[nodiscard]] instance as_reported(instance deployed, const node_protocol::server_status& status);

@@ -1,9 +1,12 @@
 #include "muster/grid/services/view_builder.hpp"
 
+#include <algorithm>
+#include <ranges>
 #include <vector>
 
 #include <IceGrid/Descriptor.h>
 
+#include "muster/config/ip_network.hpp"
 #include "muster/grid/deployment/observation/map_difference.hpp"
 #include "muster/grid/services/idle.hpp"
 #include "muster/grid/services/kept_programs.hpp"
@@ -25,7 +28,7 @@ std::string key_of(const place& at) { return at.first + '\n' + at.second; }
 }  // namespace
 
 view_builder::view_builder(std::int64_t wall_clock_ms, const config::service_settings& settings)
-    : editor_{wall_clock_ms} {
+    : editor_{wall_clock_ms}, has_remote_callers_{settings.has_remote_callers} {
   editor_.claims().reserves_names = settings.is_exclusive;
 }
 
@@ -54,10 +57,44 @@ void view_builder::update(view_inputs next, std::int64_t wall_clock_ms) {
                                           after != nullptr ? &after->value.content : nullptr);
                       });
   update_replicas(previous);
+  const bool has_new_audience = update_audience(previous);
   update_adapters(previous.stored);
+  if (has_new_audience) update_adapters(/*previous=*/{});
   const auto previous_claims = current().claims;
-  for (const auto& id : take_changed_servers(previous)) update_server(id);
+  auto changed = take_changed_servers(previous);
+  if (has_new_audience) changed.insert_range(servers_ | std::views::keys);
+  for (const auto& id : changed) update_server(id);
   enforce_claims(previous_claims);
+}
+
+bool view_builder::update_audience(const view_inputs& previous) {
+  const auto update_one = [this](std::string_view name, const auto*) { this->update_address(name); };
+  for_each_changed(previous.agents, inputs_.agents, update_one);
+  for_each_changed(previous.grid.nodes, inputs_.grid.nodes, update_one);
+  if (previous.replicas != inputs_.replicas) {
+    for (const auto& [name, described] : previous.replicas) update_address(name);
+    for (const auto& [name, described] : inputs_.replicas) update_address(name);
+  }
+  // A machine beyond loopback has other machines as callers if the grid has a second one, or if they need no agent.
+  const bool is_shared = std::ranges::any_of(addresses_, [this](const auto& machine) {
+    return has_remote_callers_ || inputs_.is_in_cluster || machine.second != addresses_.begin()->second;
+  });
+  const auto next = is_shared ? audience::several_machines : audience::one_machine;
+  return std::exchange(audience_, next) != next;
+}
+
+void view_builder::update_address(std::string_view machine) {
+  const std::string name{machine};
+  std::string address;
+  if (const auto agent = host_of_agent(name)) {
+    address = agent->address;
+  } else if (const auto replica = inputs_.replicas.find(name); replica != inputs_.replicas.end()) {
+    address = replica->second.address;
+  } else if (const auto* node = inputs_.grid.nodes.find(name)) {
+    address = config::without_port(node->address);
+  }
+  addresses_.erase(name);
+  if (!address.empty() && !is_loopback(address)) addresses_.emplace(name, std::move(address));
 }
 
 void view_builder::update_host(std::string_view name, const catalog::hosted* before, const catalog::hosted* after) {
@@ -94,10 +131,10 @@ std::shared_ptr<const catalog::host> view_builder::host_of_agent(std::string_vie
 
 void view_builder::update_adapters(const catalog::state& previous) {
   const auto update_one = [&](std::string_view id, const auto*) {
-    const auto in = [id](const catalog::state& stored) -> std::optional<instance> {
+    const auto in = [this, id](const catalog::state& stored) -> std::optional<instance> {
       const auto* adapter = stored.find_adapter(id);
       if (adapter == nullptr) return std::nullopt;
-      return instance_of(*adapter, stored.services().withdrawals.get(id));
+      return instance_of(*adapter, stored.services().withdrawals.get(id), audience_);
     };
     this->replace(id, in(previous), in(inputs_.stored));
   };
@@ -155,7 +192,7 @@ void view_builder::update_server(const std::string& id) {
     follow_reload(server->entry, known);
     follow_exits(server->entry, known);
     const auto agent = host_of_agent(server->entry.node);
-    for (auto& one : instances_of(server->entry, adapters, inputs_.grid, agent.get(), known.has_failed)) {
+    for (auto& one : instances_of(server->entry, adapters, inputs_.grid, agent.get(), known.has_failed, audience_)) {
       const auto& at = *known.shown.insert(place_of(one, one.id())).first;
       stale.erase(at);
       if (kept_programs::is_kept(server->entry) != kept_.contains(at)) erase(at);
@@ -268,7 +305,7 @@ std::map<place, instance> view_builder::conflicts_since(const claims& previous) 
   for (const auto& id : new_ids) {
     if (const auto* registered = stored.services().instances.get(id)) add(id, instance_of(registered->content));
     if (const auto* adapter = stored.find_adapter(id)) {
-      add(id, instance_of(*adapter, stored.services().withdrawals.get(id)));
+      add(id, instance_of(*adapter, stored.services().withdrawals.get(id), audience_));
     }
   }
   const auto add_hosted = [&](const catalog::hosted& owner) {

@@ -22,6 +22,7 @@ struct view_inputs {
   catalog::named_map<actor_offer> offers{};
   catalog::named_map<catalog::hosted> agents{};        ///< by name
   std::map<std::string, service_instance> replicas{};  ///< by name
+  bool is_in_cluster{false};                           ///< the replica serves the members of a cluster of actors
 };
 
 /// Builds a replica's `view` incrementally. Sans-IO, and owned by one strand.
@@ -52,6 +53,9 @@ class view_builder {
     std::int64_t cleared_failure_ms{0};         ///< the time of the last failure whose fault its node has cleared
   };
 
+  /// Updates `addresses_` and `audience_`. Returns true if the audience has changed.
+  [[nodiscard]] bool update_audience(const view_inputs& previous);
+  void update_address(std::string_view machine);
   [[nodiscard]] names take_changed_servers(const view_inputs& previous);
   void update_server(const std::string& id);
   /// Updates `known.is_in_reload`, which keeps a server's passing instances passing while its node reloads. A reload
@@ -80,6 +84,10 @@ class view_builder {
   std::vector<event> events_;
   std::map<std::string, server_places, std::less<>> servers_;
   std::map<std::string, names, std::less<>> servers_of_node_;
+  /// The address of each agent, node and replica, by its name. Omits those on loopback, which share a machine.
+  std::map<std::string, std::string> addresses_;
+  bool has_remote_callers_{false};
+  audience audience_{audience::one_machine};
   std::int64_t now_ms_{0};
 };
 

@@ -34,6 +34,7 @@ result<std::optional<agent_settings>> read_agent_settings(const property_map& pr
   auto services = read_agent_service_settings(reader);
   if (!services) return fail(services.error());
   agent_settings out{.address = reader.text("Muster.Agent.Address"),
+                     .bound_address = reader.text("Muster.Agent.BoundAddress"),
                      .http = *std::move(http),
                      .https = read_agent_endpoint(reader, "Muster.Agent.Https.Endpoint"),
                      .anonymous_right = reader.text("Muster.Agent.Http.Anonymous"),
@@ -43,6 +44,7 @@ result<std::optional<agent_settings>> read_agent_settings(const property_map& pr
                      .definitions_directory = reader.text("Muster.Agent.Services.Directory"),
                      .runs_scripts = reader.boolean("Muster.Agent.Services.ScriptChecks"),
                      .output_kept_time = reader.seconds("Muster.Agent.Output.RemoveAfter")};
+  if (out.bound_address.empty()) out.bound_address = out.address;
   constexpr std::string_view meta_prefix = "Muster.Agent.Meta.";
   for (const auto& [name, value] : properties) {
     if (name.starts_with(meta_prefix) && !value.empty()) out.meta.emplace(name.substr(meta_prefix.size()), value);

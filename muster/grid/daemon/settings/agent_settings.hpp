@@ -12,6 +12,7 @@ namespace muster::config {
 /// The additional settings of a node that runs as an agent.
 struct agent_settings {
   std::string address{};
+  std::string bound_address{};  ///< the local address at which calls to `address` arrive
   std::map<std::string, std::string> meta{};
   http_settings http{};
   std::optional<http_settings> https{};
@@ -22,6 +23,9 @@ struct agent_settings {
   std::string definitions_directory{};      ///< the directory of service definition files; may be empty
   bool runs_scripts{false};                 ///< service definition files may define script checks
   std::chrono::seconds output_kept_time{};  ///< how long a removed program's output is kept; 0 means forever
+
+  /// `address` if it stands for another local address, as behind NAT, and otherwise an empty string.
+  [[nodiscard]] std::string advertised_address() const { return address != bound_address ? address : ""; }
 
   friend bool operator==(const agent_settings&, const agent_settings&) = default;
 };

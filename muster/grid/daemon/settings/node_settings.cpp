@@ -148,6 +148,7 @@ result<node_settings_with_warnings> read_node_settings(const property_map& prope
     auto registry = read_registry_settings(for_registry, start);
     if (!registry) return fail(registry.error());
     registry->settings.services.requires_token = settings->agent && settings->agent->requires_token;
+    registry->settings.services.has_remote_callers |= settings->agent && settings->agent->services.has_remote_callers;
     settings->registry = std::move(registry->settings);
     warnings.insert(warnings.end(), registry->warnings.begin(), registry->warnings.end());
   } else {

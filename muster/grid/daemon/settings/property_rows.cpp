@@ -462,6 +462,8 @@ constexpr auto agent_rows = std::to_array<property_spec>({
      "Further host names under which callers without a token reach the agent, separated by commas.", ""},
     {"Muster.Agent.Address", text, "127.0.0.1", 0, 0, supported,
      "The address of this machine in the catalog, and of each instance that gives none.", ""},
+    {"Muster.Agent.BoundAddress", text, "", 0, 0, supported,
+     "The local address at which calls to Muster.Agent.Address arrive, if it differs. `--advertise` sets it.", ""},
     {"Muster.Agent.Meta.*", text, "", 0, 0, supported, "Metadata of this node, for the parameter node-meta.", ""},
     {"Muster.Agent.Output.RemoveAfter", seconds, "604800", 0, int_max, supported,
      "How long the agent keeps the output of a removed program in its own directory `output`. 0 means for ever.", ""},

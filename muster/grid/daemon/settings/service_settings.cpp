@@ -1,6 +1,9 @@
 #include "muster/grid/daemon/settings/service_settings.hpp"
 
+#include <algorithm>
+
 #include "muster/base/ascii.hpp"
+#include "muster/config/endpoint_text.hpp"
 #include "muster/grid/daemon/settings/value_reader.hpp"
 
 namespace muster::config {
@@ -67,6 +70,13 @@ result<dns_settings> read_dns(value_reader& reader, const std::string& prefix, s
   return out;
 }
 
+bool is_any_beyond_loopback(value_reader& reader, std::initializer_list<std::string_view> ports) {
+  return std::ranges::any_of(ports, [&](std::string_view port) {
+    const auto endpoint = parse_host_port(reader.text(fmt::format("Muster.{}.Endpoint", port)));
+    return endpoint && !endpoint_text{"tcp", endpoint->host, /*port=*/{}}.is_loopback();
+  });
+}
+
 /// Reads the service settings that replicas and agents share. `own_address` is empty for a replica.
 result<service_settings> read_shared_settings(value_reader& reader, const std::string& prefix,
                                               std::string_view own_address = {}) {
@@ -92,6 +102,7 @@ result<service_settings> read_service_settings(value_reader& reader) {
       read_networks(reader, "Muster.Registry.Services.CheckNetworks", "caller", out->check_networks);
   if (!has_caller) return fail(has_caller.error());
   out->checks_callers = *has_caller;
+  out->has_remote_callers = is_any_beyond_loopback(reader, {"Registry.Http", "Registry.Dns"});
   return out;
 }
 
@@ -100,6 +111,7 @@ result<service_settings> read_agent_service_settings(value_reader& reader) {
   auto out = read_shared_settings(reader, "Muster.Agent.", own_address);
   if (!out) return out;
   out->checks_callers = out->pauses_removal = false;
+  out->has_remote_callers = is_any_beyond_loopback(reader, {"Agent.Http", "Agent.Https", "Agent.Dns"});
   const auto has_private = read_networks(reader, "Muster.Agent.Services.CheckNetworks", "private", out->check_networks);
   if (!has_private) return fail(has_private.error());
   if (*has_private) add_private_networks(out->check_networks, own_address);

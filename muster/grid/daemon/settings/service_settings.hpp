@@ -39,6 +39,7 @@ struct service_settings {
   bool pauses_removal{true};
   std::chrono::seconds agent_forget_after{3600};  ///< how long a lost agent is reported as a problem
   machine_position position{};                    ///< the machine's location; set only for an agent
+  bool has_remote_callers{false};                 ///< the process answers HTTP or DNS beyond loopback
 
   friend bool operator==(const service_settings&, const service_settings&) = default;
 };

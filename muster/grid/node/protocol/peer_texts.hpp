@@ -30,6 +30,13 @@ inline constexpr std::string_view outdated_warning = "it runs with outdated prop
   return warning.text.starts_with(outdated_warning);
 }
 
+/// The warning of a node whose program refuses connections at `authority`, where its callers arrive. `found_at` is the
+/// address at which the program answers on that port instead, or empty if the node has found none.
+[[nodiscard]] std::string unreachable_text(std::string_view authority, std::string_view found_at, bool is_loopback);
+[[nodiscard]] bool says_program_is_unreachable(std::string_view warning);
+/// Returns the `found_at` of an `unreachable_text`, and an empty string for any other warning.
+[[nodiscard]] std::string_view listening_address_in(std::string_view warning);
+
 /// Whether a replica has rejected a request because it does not know the route or a parameter.
 [[nodiscard]] bool says_route_is_unknown(std::string_view text);
 

@@ -5,12 +5,12 @@
 
 #include <chrono>
 #include <string_view>
+#include <vector>
+#include "muster/grid/node/protocol/peer_texts.hpp"
 #include "muster/grid/registry/probes/own_machine.hpp"
 
 namespace muster::probes {
 namespace {
-
-constexpr std::string_view loopback_text = "listens only on loopback, so other machines cannot call it";
 
 void find_failing_redirect(check_runner& runner, const descriptor::health_check& passed, const warning_done& done) {
   using enum descriptor::check_protocol;
@@ -48,8 +48,8 @@ void find_loopback_port(check_runner& runner, const descriptor::health_check& pa
   if (rest.more_ports.empty()) return find_failing_redirect(runner, passed, done);
   const auto port = rest.more_ports.extract(rest.more_ports.begin());
   const auto as_caller = connection_to(rest.address, port.mapped(), passed.timeout);
-  const auto warning = fmt::format("its port '{}' is listed at {}, but {}", port.key(),
-                                   catalog::authority_of(rest.address, port.mapped()), loopback_text);
+  const auto warning = fmt::format("its port '{}' is listed at {}, but listens only on loopback", port.key(),
+                                   catalog::authority_of(rest.address, port.mapped()));
   const auto go_on = [&runner, passed, rest, done] { find_loopback_port(runner, passed, rest, done); };
   runner.run(connection_to("localhost", port.mapped(), passed.timeout), [=, &runner](const result<void>& on_loopback) {
     if (!on_loopback) return go_on();
@@ -57,21 +57,42 @@ void find_loopback_port(check_runner& runner, const descriptor::health_check& pa
   });
 }
 
+/// Reports a port that has refused a connection at its listed address, and names the last of the `candidates` at which
+/// it answers.
+void report_unreachable(check_runner& runner, duration timeout, const listing& listed,
+                        std::vector<config::ip_address> candidates, const warning_done& done) {
+  const auto report = [listed, done](const std::string& found_at, bool is_loopback) {
+    const auto text =
+        node_protocol::unreachable_text(catalog::authority_of(listed.address, listed.port), found_at, is_loopback);
+    listed.is_binding ? done(fail(errc::unavailable, "{}", text)) : done(text);
+  };
+  if (candidates.empty()) return report(/*found_at=*/"", /*is_loopback=*/false);
+  const auto next = candidates.back();
+  candidates.pop_back();
+  runner.run(connection_to(to_text(next), listed.port, timeout), [=, &runner](const result<void>& connected) {
+    connected ? report(to_text(next), next.is_loopback())
+              : report_unreachable(runner, timeout, listed, candidates, done);
+  });
+}
+
+bool is_own_address(std::string_view text) {
+  const auto address = config::parse_ip_address(text);
+  return address && own_machine()->has(*address);
+}
+
 }  // namespace
 
-void find_check_warning(check_runner& runner, const descriptor::health_check& passed, const listing& listed,
+void find_check_warning(check_runner& runner, const descriptor::health_check& passed, listing listed,
                         const warning_done& done) {
-  const auto address = config::parse_ip_address(listed.address);
-  if (!address || !(address->is_loopback() || own_machine()->has(*address))) {
-    return find_failing_redirect(runner, passed, done);
-  }
-  const auto as_caller = connection_to(listed.address, listed.port, passed.timeout);
-  const auto symptom = listed.port == passed.port && !address->is_loopback() ? loopback_text : "is unreachable there";
-  runner.run(as_caller, [&runner, passed, listed, symptom, done](const result<void>& connected) {
+  if (!is_own_address(listed.address)) listed.address = listed.bound_address;
+  if (!is_own_address(listed.address)) return find_failing_redirect(runner, passed, done);
+  runner.run(connection_to(listed.address, listed.port, passed.timeout), [=, &runner](const result<void>& connected) {
     if (!is_refused(connected)) return find_loopback_port(runner, passed, listed, done);
-    const auto text =
-        fmt::format("it is listed at {}, but {}", catalog::authority_of(listed.address, listed.port), symptom);
-    listed.is_binding ? done(fail(errc::unavailable, "{}", text)) : done(text);
+    std::vector<config::ip_address> candidates;
+    for (const std::string_view host : std::initializer_list<std::string_view>{passed.host, "::1", "127.0.0.1"}) {
+      if (is_own_address(host)) candidates.push_back(config::parse_ip_address(host).value());
+    }
+    report_unreachable(runner, passed.timeout, listed, std::move(candidates), done);
   });
 }
 

@@ -9,7 +9,9 @@ namespace muster::probes {
 
 /// The address and the ports that service discovery gives out for a server.
 struct listing {
-  std::string address{};   ///< may be empty
+  std::string address{};  ///< may be empty
+  /// The address that is tested instead if `address` does not belong to this machine, as behind NAT. May be empty.
+  std::string bound_address{};
   bool is_binding{false};  ///< if true, not listening at this address fails the check instead of causing a warning
   std::uint16_t port{0};
   /// Further named ports. If one is unreachable, that is only a warning, because it may be meant for local use.
@@ -23,7 +25,7 @@ using warning_done = std::function<void(const result<std::string>&)>;
 ///
 /// `done` gets a one-sentence warning, or an empty string, or an error (see `listing::is_binding`). The threading rules
 /// of `check_runner`'s callbacks apply to it.
-void find_check_warning(check_runner& runner, const descriptor::health_check& passed, const listing& listed,
+void find_check_warning(check_runner& runner, const descriptor::health_check& passed, listing listed,
                         const warning_done& done);
 
 }  // namespace muster::probes

@@ -105,8 +105,12 @@ void publisher::republish() {
 }
 
 void publisher::update_services(published_state& state) {
-  services::view_inputs inputs{state.view.state, nodes_, cluster_ ? cluster_->offers : decltype(cluster_->offers){},
-                               agents_, replica_instances_};
+  services::view_inputs inputs{state.view.state,
+                               nodes_,
+                               cluster_ ? cluster_->offers : decltype(cluster_->offers){},
+                               agents_,
+                               replica_instances_,
+                               /*is_in_cluster=*/cluster_ != nullptr};
   if (kept_.add_to(inputs.stored, inputs.grid)) {
     state.view_with_kept =
         std::make_shared<const locator::view>(locator::view{inputs.stored, builtins_, inputs.grid.activity});
