@@ -72,6 +72,7 @@ service::~service() = default;
 
 result<std::unique_ptr<service>> service::make(service_options options, const ports& dependencies, std::uint64_t seed) {
   options.own_report.published.name = options.replication.name;
+  options.own_report.requires_token = options.services.requires_token;
   // Load the revocations now, so that the first message to the other replicas includes them.
   if (dependencies.trust.enforce) {
     options.own_report.revoked = trust::decode_revocations(dependencies.trust.revocations.content);

@@ -75,6 +75,7 @@ void publisher::republish() {
   }
   directory_.set_master(state->master_name);
   state->last_master_name = directory_.last_master_name();
+  state->requires_token = directory_.requires_token();
   state->phase = replica.current_phase();
   state->term = replica.history().terms.current();
   for (const auto& [term, first] : replica.history().terms.steps()) {

@@ -101,6 +101,17 @@ bool replica_directory::has_inactive() const {
   return std::ranges::any_of(known_, [this](const auto& one) { return active_->find(one.name) == nullptr; });
 }
 
+bool replica_directory::requires_token() const {
+  if (own_->requires_token || std::ranges::any_of(active_->replicas, &replica_report::requires_token)) return true;
+  // The master's list of slaves shows whether a replica was retired while this one was down.
+  const auto* master = active_->find(last_master_name_);
+  if (master == nullptr) master = find_known(last_master_name_);
+  return std::ranges::any_of(known_, [&](const known_replica& one) {
+    if (!one.report || !one.report->requires_token || active_->find(one.name) != nullptr) return false;
+    return master == nullptr || master == &*one.report || master->slaves.empty() || master->slaves.contains(one.name);
+  });
+}
+
 result<void> replica_directory::check_all_run(release needed, const published_state& state) const {
   const auto refuse = [&](std::string_view kind, std::string_view other) {
     return fail(

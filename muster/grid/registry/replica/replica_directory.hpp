@@ -48,6 +48,8 @@ class replica_directory {
   /// Returns the last report of a known replica. Null if there is none, or it cannot be read.
   [[nodiscard]] const replica_report* find_known(const std::string& name) const;
   [[nodiscard]] bool has_inactive() const;
+  /// Whether any replica's agent requires tokens. A replica that is down counts until an operator retires it.
+  [[nodiscard]] bool requires_token() const;
 
   /// Fails with `incompatible` unless all other replicas and all connected nodes run at least the release `needed`. A
   /// master also considers the slaves that it only remembers. Ask it before using a feature that `oldest_peer` lacks.

@@ -32,6 +32,26 @@ TEST_F(a_replica_directory, takes_the_replica_that_last_reported_slaves_for_the_
   EXPECT_EQ(directory.last_master_name(), "b");
 }
 
+TEST_F(a_replica_directory, requires_tokens_until_the_replica_that_does_is_retired_or_drops_the_option) {
+  auto strict = report_of("b");
+  strict.requires_token = true;
+  auto master = report_of("m");
+  master.slaves = {{"a", ""}, {"b", ""}};
+  directory.set_master("m");
+  EXPECT_FALSE(directory.requires_token());
+  directory.set_known({info_of(master), info_of(strict)});
+  EXPECT_TRUE(directory.requires_token());
+
+  master.slaves.erase("b");
+  directory.set_known({info_of(master), info_of(strict)});
+  EXPECT_FALSE(directory.requires_token());
+
+  activate({info_of(master), info_of(strict)});
+  EXPECT_TRUE(directory.requires_token());
+  activate({info_of(master), info_of(report_of("b"))});
+  EXPECT_FALSE(directory.requires_token());
+}
+
 TEST_F(a_replica_directory, blocks_a_feature_while_an_old_replica_is_missing) {
   directory.set_known({info_of(report_of("old", "0.9.0"))});
   EXPECT_TRUE(directory.check_all_run({0, 9}, state));

@@ -54,6 +54,8 @@ struct report_tail {
   std::map<std::string, std::string> settings{};
   std::size_t active_slaves_min{0};
 
+  bool requires_token{false};  ///< this replica's agent requires tokens, and so must every other agent
+
   friend bool operator==(const report_tail&, const report_tail&) = default;
 };
 

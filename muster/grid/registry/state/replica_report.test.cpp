@@ -61,8 +61,21 @@ TEST(a_replicas_report, ends_as_in_0_8_0_before_the_newer_fields) {
   report.full_slaves = {"s"};
   report.rollouts = {{.id = "i", .wait = "w"}};
   const auto encoded = encode(report);
-  const bytes end{
-      1, 't', 1, 1, 's', 1, 1, 'i', 1, 'w', /*problems*/ 0, /*unreachable*/ 0, /*settings*/ 0, /*active_slaves_min*/ 0};
+  const bytes end{1,
+                  't',
+                  1,
+                  1,
+                  's',
+                  1,
+                  1,
+                  'i',
+                  1,
+                  'w',
+                  /*problems*/ 0,
+                  /*unreachable*/ 0,
+                  /*settings*/ 0,
+                  /*active_slaves_min*/ 0,
+                  /*requires_token*/ 0};
   EXPECT_EQ(bytes(encoded.end() - std::ssize(end), encoded.end()), end);
 }
 
@@ -72,6 +85,7 @@ TEST(a_replicas_report, ignores_the_fields_of_a_later_release) {
   report.unreachable = {{"c", "10.0.0.3:4063"}};
   report.settings = {{"Muster.Registry.Arbiter", "etcd"}};
   report.active_slaves_min = 1;
+  report.requires_token = true;
   auto encoded = encode(report);
   encoded.insert(encoded.end(), {3, 'n', 'e', 'w'});
   EXPECT_EQ(decode_replica_report(encoded).value(), report);
