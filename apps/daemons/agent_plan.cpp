@@ -299,6 +299,7 @@ void add_server_properties(const agent_plan& plan, const config::property_map& g
     out["Muster.Registry.Arbiter.Endpoints"] = fmt::format("{}", fmt::join(options.etcd, ","));
   }
   if (!options.tls.empty()) restrict_server_endpoints(given, out);
+  if (options.tls.empty() && !options.is_dev && !options.is_insecure) out["Muster.Peers.RequireOwnUser"] = "1";
 }
 
 std::string headline_of(const config::node_settings& settings, first_contact contact) {
@@ -457,7 +458,7 @@ std::string greeting_of(const agent_plan& plan, const config::node_settings& set
       out += "For safety, this server agent accepts no deployments.\n";
     }
     if (!settings.runs_programs) out += "For safety, this agent runs no programs.\n";
-  } else if (plan.options.tls.empty()) {
+  } else if (plan.options.tls.empty() && (plan.options.is_dev || plan.options.is_insecure)) {
     out += "\nWithout --tls, any user of this machine can pose as a replica or an agent.\n";
   }
   if (plan.options.runs_programs && !plan.may_run_programs) {

@@ -265,7 +265,7 @@ result<void> replica_core::open(std::function<void()> on_ready, const own_node& 
   peers_->attach(*service_);
   host_->attach(*service_);
   service_->inspections().attach(std::bind_front(&inspector::inspect_this_process, &setup_.inspections));
-  nodes_.emplace(host_->internal_adapter(), settings_, service_->nodes(), log_);
+  nodes_.emplace(host_->internal_adapter(), settings_, *service_, log_);
   open_administration();
   return {};
 }

@@ -144,6 +144,10 @@ constexpr auto registry_rows = std::to_array<property_spec>({
      "Only a peer whose certificate was issued with --server may replicate or manage a node, and each peer must use "
      "the name in its certificate. This also applies to nodes.",
      ""},
+    {"Muster.Peers.RequireOwnUser", boolean, "0", 0, int_max, supported,
+     "Accept only replicas and nodes that [run on this machine as root or as this user](access.md#peers-without-tls), "
+     "or that have an administrator's token. This also applies to nodes.",
+     ""},
     {"Muster.Registry.Server.RequireRole", boolean, "0", 0, int_max, supported,
      "The TLS endpoints of IceGrid.Registry.Server accept only certificates with the role server or agent.", ""},
     {"IceGrid.Registry.RequireNodeCertCN", boolean, "0", 0, int_max, supported,

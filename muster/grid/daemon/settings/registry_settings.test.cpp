@@ -165,6 +165,8 @@ TEST(registry_settings, let_every_supported_property_have_an_effect) {
     if (spec.support_level != support::supported) continue;
     // The login to IceGrid takes these from the properties.
     if (spec.name.ends_with(".IceGrid.Username") || spec.name.ends_with(".IceGrid.Password")) continue;
+    // Replicas, nodes and commands all read this from their communicator; test_local_users.py shows its effect.
+    if (spec.name == "Muster.Peers.RequireOwnUser") continue;
     property_map changed = base;
     // `base` already takes the instance name "Other" from its locator.
     changed[std::string{spec.name}] = spec.name == "IceGrid.InstanceName" ? "Third" : non_default_value(spec);

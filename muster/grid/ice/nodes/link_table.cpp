@@ -6,6 +6,7 @@
 
 #include <Muster/Node.h>
 
+#include "muster/grid/ice/trust/local_peers.hpp"
 #include "muster/ice/base/byte_range.hpp"
 #include "muster/ice/base/exceptions.hpp"
 
@@ -50,7 +51,7 @@ class link_table::servant final : public Muster::NodeLink {
 
   void deliverAsync(std::pair<const Ice::Byte*, const Ice::Byte*> content, bool is_last, std::function<void()> response,
                     std::function<void(std::exception_ptr)> /*exception*/, const Ice::Current& current) override {
-    if (current.con) links_.receive(current.con, to_view(content), is_last);
+    if (current.con) links_.receive(current, to_view(content), is_last);
     response();
   }
 
@@ -68,7 +69,8 @@ void link_table::add(link_id id, const Ice::ConnectionPtr& connection) {
   new_link->id = id;
   new_link->connection = connection;
   try {
-    new_link->peer = Ice::uncheckedCast<Muster::NodeLinkPrx>(connection->createProxy(identity_)->ice_oneway());
+    new_link->peer = Ice::uncheckedCast<Muster::NodeLinkPrx>(
+        connection->createProxy(identity_)->ice_oneway()->ice_context(credentials_for(connection)));
     {
       const std::lock_guard lock{mutex_};
       by_id_[id] = by_connection_[connection] = new_link;
@@ -116,11 +118,11 @@ void link_table::close(link_id id, std::string reason) {
   target->connection->close(is_stuck ? Ice::ConnectionClose::Forcefully : Ice::ConnectionClose::Gracefully);
 }
 
-void link_table::receive(const Ice::ConnectionPtr& connection, byte_view fragment, bool is_last) {
-  auto sender = find(connection);
+void link_table::receive(const Ice::Current& request, byte_view fragment, bool is_last) {
+  auto sender = find(request.con);
   if (!sender && handlers_.accept) {
-    add(handlers_.accept(), connection);
-    sender = find(connection);
+    add(handlers_.accept(), request.con);
+    sender = find(request.con);
   }
   if (!sender || sender->is_closing) return;
   if (sender->incoming.size() + fragment.size() > sender->incoming_bytes_max) {
@@ -130,7 +132,7 @@ void link_table::receive(const Ice::ConnectionPtr& connection, byte_view fragmen
   sender->incoming.insert(sender->incoming.end(), fragment.begin(), fragment.end());
   if (!is_last) return;
   sender->incoming_bytes_max = message_bytes_max;
-  handlers_.received(sender->id, connection, std::exchange(sender->incoming, {}));
+  handlers_.received(sender->id, request, std::exchange(sender->incoming, {}));
 }
 
 void link_table::handle_closed(const Ice::ConnectionPtr& connection) {

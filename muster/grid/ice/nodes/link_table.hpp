@@ -22,7 +22,7 @@ class link_table {
 
   /// Called on Ice's threads, in order for each link, and never under a lock.
   struct handlers {
-    std::function<void(link_id, const Ice::ConnectionPtr&, byte_view message)> received{};
+    std::function<void(link_id, const Ice::Current&, byte_view message)> received{};
     std::function<void(link_id, std::string reason)> closed{};
     /// Returns a new link id for a connection that a peer has opened. If `accept` is not set, messages are accepted
     /// only on connections that were passed to `add`.
@@ -49,7 +49,7 @@ class link_table {
 
   [[nodiscard]] std::shared_ptr<link> find(link_id id) const;
   [[nodiscard]] std::shared_ptr<link> find(const Ice::ConnectionPtr& connection) const;
-  void receive(const Ice::ConnectionPtr& connection, byte_view fragment, bool is_last);
+  void receive(const Ice::Current& request, byte_view fragment, bool is_last);
   void handle_closed(const Ice::ConnectionPtr& connection);
 
   const Ice::Identity identity_;

@@ -3,6 +3,7 @@
 #include <functional>
 #include <utility>
 
+#include "muster/grid/ice/trust/local_peers.hpp"
 #include "muster/grid/ice/trust/peer.hpp"
 #include "muster/grid/node/protocol/message_codec.hpp"
 #include "muster/ice/base/certificate_name.hpp"
@@ -11,18 +12,19 @@
 namespace muster::ice {
 
 node_listener::node_listener(const Ice::ObjectAdapterPtr& internal, const config::registry_settings& settings,
-                             registry::node_registry& nodes, event_log& log)
+                             registry::service& replica, event_log& log)
     : requires_certificate_name_{settings.require_node_certificate_name},
       requires_roles_{settings.requires_roles},
       verifies_peers_{
           internal->getCommunicator()->getProperties()->getPropertyAsIntWithDefault("IceSSL.VerifyPeer", 2) > 0},
-      nodes_{nodes},
+      replica_{replica},
       log_{log},
-      links_{settings.instance_name,
-             {.received = std::bind_front(&node_listener::receive, this),
-              .closed = [this](node_protocol::link_id link, const std::string&) { nodes_.handle_closed(link); },
-              .accept = [this] { return node_protocol::link_id{++last_link_id_}; }}} {
-  nodes_.attach(*this);
+      links_{
+          settings.instance_name,
+          {.received = std::bind_front(&node_listener::receive, this),
+           .closed = [this](node_protocol::link_id link, const std::string&) { replica_.nodes().handle_closed(link); },
+           .accept = [this] { return node_protocol::link_id{++last_link_id_}; }}} {
+  replica_.nodes().attach(*this);
   internal->add(links_.make_servant(), links_.identity());
 }
 
@@ -30,7 +32,8 @@ void node_listener::send(node_protocol::link_id link, const node_protocol::to_no
   links_.send(link, node_protocol::encode(message));
 }
 
-void node_listener::receive(node_protocol::link_id link, const Ice::ConnectionPtr& connection, byte_view encoded) {
+void node_listener::receive(node_protocol::link_id link, const Ice::Current& request, byte_view encoded) {
+  const auto& connection = request.con;
   auto message = node_protocol::decode_to_replica(encoded);
   if (!message) {
     log_.write(
@@ -44,16 +47,21 @@ void node_listener::receive(node_protocol::link_id link, const Ice::ConnectionPt
   trust::peer origin;
   if (const auto* hello = std::get_if<node_protocol::hello>(&*message)) {
     origin = peer_of(connection);
-    if (const auto trusted = check_certificate(connection, hello->facts.name); !trusted) {
+    auto trusted = check_certificate(connection, hello->facts.name);
+    if (trusted) {
+      trusted = check_caller(request, replica_.current()->view.state.tokens(), log_);
+    } else {
       log_.write(event{severity::error, "node_certificate_refused"}
                      .with("node", hello->facts.name)
                      .with("address", origin.address)
                      .with("message", trusted.error().message));
+    }
+    if (!trusted) {
       send(link, node_protocol::refusal{trusted.error()});
       return close(link);
     }
   }
-  nodes_.handle_message(link, std::move(origin), *std::move(message));
+  replica_.nodes().handle_message(link, std::move(origin), *std::move(message));
 }
 
 result<void> node_listener::check_certificate(const Ice::ConnectionPtr& connection, const std::string& node) const {

@@ -5,6 +5,7 @@
 #include <Muster/Replica.h>
 
 #include "muster/grid/ice/peers/peer_connector.hpp"
+#include "muster/grid/ice/trust/local_peers.hpp"
 #include "muster/grid/node/protocol/message_codec.hpp"
 #include "muster/ice/base/certificate_name.hpp"
 #include "muster/ice/base/exceptions.hpp"
@@ -71,8 +72,9 @@ void replica_connector::open(const grid_node::new_link& request) {
 }
 
 void replica_connector::handle_connected(link_id link, const Ice::ConnectionPtr& connection) {
-  // Check the peer's role before setting the adapter, which lets the peer call this node.
-  if (const auto trusted = requires_roles_ ? check_role(connection, peer_kind::replica, std::nullopt) : result<void>{};
+  // Check the peer before setting the adapter, which lets the peer call this node.
+  if (const auto trusted = requires_roles_ ? check_role(connection, peer_kind::replica, std::nullopt)
+                                           : check_callee(*communicator_, connection);
       !trusted) {
     connection->close(Ice::ConnectionClose::Forcefully);
     return handlers_.closed(link, trusted.error().message);
@@ -102,11 +104,11 @@ void replica_connector::close(link_id link) {
   links_.close(link);
 }
 
-void replica_connector::receive(link_id link, const Ice::ConnectionPtr& connection, byte_view encoded) {
+void replica_connector::receive(link_id link, const Ice::Current& request, byte_view encoded) {
   auto message = node_protocol::decode_to_node(encoded);
   if (!message) return links_.close(link, message.error().message);
   if (const auto* welcome = std::get_if<node_protocol::welcome>(&*message); welcome != nullptr && requires_roles_) {
-    const auto trusted = check_role(connection, peer_kind::replica, welcome->replica);
+    const auto trusted = check_role(request.con, peer_kind::replica, welcome->replica);
     if (!trusted) return links_.close(link, trusted.error().message);
   }
   handlers_.received(link, *std::move(message));

@@ -39,7 +39,7 @@ class replica_connector {
 
  private:
   void handle_connected(link_id link, const Ice::ConnectionPtr& connection);
-  void receive(link_id link, const Ice::ConnectionPtr& connection, byte_view encoded);
+  void receive(link_id link, const Ice::Current& request, byte_view encoded);
 
   const Ice::CommunicatorPtr communicator_;
   const bool requires_tls_;

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "muster/grid/ice/peers/peer_connector.hpp"
+#include "muster/grid/ice/trust/local_peers.hpp"
 #include "muster/grid/replication/checks/history_checks.hpp"
 #include "muster/ice/base/proxies.hpp"
 
@@ -272,6 +273,11 @@ void replica_transport::discovery_round::connect(const pending_question& questio
 
 void replica_transport::discovery_round::send_question(pending_question question, const peer_contact& peer) {
   question.address = peer.address.text();
+  // Check the peer before making the link, which lets the peer call this replica.
+  if (const auto trusted = check_callee(*transport_->communicator_, peer.connection); !trusted) {
+    peer.connection->close(Ice::ConnectionClose::Forcefully);
+    return handle_rejection(question, trusted.error().message);
+  }
   const auto link = transport_->link_of(peer.connection);
   if (!link) return handle_closed(question);
   if (!transport_->is_current(question_.round)) return;

@@ -3,6 +3,7 @@
 #include <exception>
 #include <utility>
 
+#include "muster/grid/ice/trust/local_peers.hpp"
 #include "muster/grid/replication/protocol/message_codec.hpp"
 #include "muster/ice/base/byte_range.hpp"
 
@@ -12,7 +13,8 @@ replica_link::replica_link(replication::peer_id id, Ice::ConnectionPtr connectio
                            std::size_t in_flight_bytes_max)
     : id_{id},
       connection_{std::move(connection)},
-      twoway_{Ice::uncheckedCast<Muster::ReplicaPrx>(connection_->createProxy(remote))},
+      twoway_{Ice::uncheckedCast<Muster::ReplicaPrx>(
+          connection_->createProxy(remote)->ice_context(credentials_for(connection_)))},
       oneway_{twoway_->ice_oneway()},
       in_flight_bytes_max_{in_flight_bytes_max} {
   connection_->setACM(Ice::nullopt, Ice::ACMClose::CloseOff, Ice::ACMHeartbeat::HeartbeatAlways);

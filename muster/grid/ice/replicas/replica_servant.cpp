@@ -30,7 +30,7 @@ registry::registration_done make_reply_callback(std::function<void()> response,
 void replica_servant::deliverAsync(byte_range content, std::function<void()> response,
                                    std::function<void(std::exception_ptr)>, const Ice::Current& current) {
   if (const auto transport = transport_.lock(); transport && current.con) {
-    transport->handle_frame(current.con, to_view(content));
+    transport->handle_frame(current, to_view(content));
   }
   response();
 }

@@ -12,6 +12,7 @@
 #include "muster/grid/ice/replicas/discovery_round.hpp"
 #include "muster/grid/ice/replicas/forwarded_registration.hpp"
 #include "muster/grid/ice/replicas/replica_servant.hpp"
+#include "muster/grid/ice/trust/local_peers.hpp"
 #include "muster/grid/ice/trust/peer.hpp"
 #include "muster/ice/base/byte_range.hpp"
 #include "muster/ice/base/certificate_name.hpp"
@@ -296,10 +297,18 @@ std::optional<std::string> replica_transport::certificate_problem(const Ice::Con
   return std::nullopt;
 }
 
-bool replica_transport::accepts_sender(replica_link& link, const replication::message& message) {
+bool replica_transport::accepts_sender(replica_link& link, const replication::message& message,
+                                       const Ice::Current& request) {
   const auto* sender = replication::claimed_sender(message);
   if (sender == nullptr) return true;
   if (is_closed(link.connection())) return false;
+  // Check the user only at the first handshake, because a peer may close its socket right after its last message.
+  if (!is_replica(link.id())) {
+    if (const auto trusted = check_caller(request, service().current()->view.state.tokens(), log_); !trusted) {
+      refuse(link, message, trusted.error().message);
+      return false;
+    }
+  }
   auto origin = peer_of(link.connection());
   // Record the address only for incoming connections. A machine may connect from a different address than it listens
   // at, and would otherwise seem to move back and forth.
@@ -314,21 +323,25 @@ bool replica_transport::accepts_sender(replica_link& link, const replication::me
   log_.write(
       event{severity::error, "replica_certificate_refused"}.with("replica", sender->name).with("message", reason));
   if (const auto asked = take_question(link.id()); asked.round) asked.round->handle_rejection(asked, reason);
-  // Answer with a refusal, so that the peer logs the reason too. To fill in the refusal's `from`, copy the peer's
-  // description and put in this replica's name and role.
+  refuse(link, message, reason);
+  return false;
+}
+
+void replica_transport::refuse(replica_link& link, const replication::message& message,
+                               const std::string& reason) const {
+  // To fill in the refusal's `from`, copy the peer's description and put in this replica's name and role.
   replication::refused refusal{.attempt = 0,
                                .reason = replication::refusal::session_unwanted,
                                .message = fmt::format("replica '{}' refuses: {}", options_.replica_name, reason),
-                               .from = *sender};
+                               .from = *replication::claimed_sender(message)};
   refusal.from.name = options_.replica_name;
   refusal.from.role = service().current()->role;
   if (const auto* request = std::get_if<replication::open>(&message)) {
     refusal.attempt = request->attempt;
   } else if (!std::holds_alternative<replication::describe>(message)) {
-    return false;
+    return;
   }
   link.send(std::move(refusal), replication::handshake_version);
-  return false;
 }
 
 // A refused `describe` is handled here, because it belongs to no session and so the replication core ignores it.
@@ -345,7 +358,8 @@ void replica_transport::handle_refused_question(const replica_link& link, const 
       event{severity::error, "question_refused"}.with("replica", refusal.from.name).with("message", refusal.message));
 }
 
-void replica_transport::handle_frame(const Ice::ConnectionPtr& connection, byte_view frame) {
+void replica_transport::handle_frame(const Ice::Current& request, byte_view frame) {
+  const auto& connection = request.con;
   const auto link = link_of(connection);
   if (!link) return;
   auto message = link->receive(frame);
@@ -364,7 +378,7 @@ void replica_transport::handle_frame(const Ice::ConnectionPtr& connection, byte_
     if (requires_roles_ && !check_role(connection, peer_kind::replica, /*claimed_name=*/std::nullopt)) link->close();
     return;
   }
-  if (!accepts_sender(*link, **message)) {
+  if (!accepts_sender(*link, **message, request)) {
     link->close();
     return;
   }

@@ -88,7 +88,7 @@ class replica_transport final : public registry::transport, public std::enable_s
   [[nodiscard]] std::shared_ptr<replica_link> link_of(const Ice::ConnectionPtr& connection);
   /// Whether the peer has identified itself as a replica in an accepted handshake.
   [[nodiscard]] bool is_replica(replication::peer_id peer) const;
-  void handle_frame(const Ice::ConnectionPtr& connection, byte_view frame);
+  void handle_frame(const Ice::Current& request, byte_view frame);
   [[nodiscard]] registry::service& service() const noexcept { return *service_; }
   [[nodiscard]] const replica_transport_options& options() const noexcept { return options_; }
 
@@ -117,7 +117,10 @@ class replica_transport final : public registry::transport, public std::enable_s
   /// Removes and returns the `describe` request that awaits the peer's answer. The result has a null `round` if no
   /// request is pending, or if the argument `round` names a discovery round other than the current one.
   [[nodiscard]] pending_question take_question(replication::peer_id peer, std::optional<std::uint64_t> round = {});
-  [[nodiscard]] bool accepts_sender(replica_link& link, const replication::message& message);
+  [[nodiscard]] bool accepts_sender(replica_link& link, const replication::message& message,
+                                    const Ice::Current& request);
+  /// Tells the peer why its message is refused, if that message awaits an answer.
+  void refuse(replica_link& link, const replication::message& message, const std::string& reason) const;
   /// Checks the peer's certificate against `sender`, which the peer claims to be. Returns the problem, if there is one.
   [[nodiscard]] std::optional<std::string> certificate_problem(const Ice::ConnectionPtr& connection,
                                                                const replication::self_description& sender) const;

@@ -2,6 +2,7 @@
 
 #include <Ice/Ice.h>
 
+#include "muster/grid/ice/trust/local_peers.hpp"
 #include "muster/ice/base/certificate_name.hpp"
 #include "muster/ice/base/certificate_subject.hpp"
 #include "muster/ice/base/remote_address.hpp"
@@ -27,8 +28,10 @@ result<std::shared_ptr<Ice::ObjectPrx>> login_guard::check(const std::shared_ptr
   const auto connection = registry->ice_getConnection();
   note(connection);
   // There is no connection if the registry runs in the same communicator.
-  if (!has_roles_ || !connection) return registry;
-  const auto trusted = check_role(connection, peer_kind::replica, /*claimed_name=*/std::nullopt);
+  const auto& communicator = *registry->ice_getCommunicator();
+  if (!connection || (!has_roles_ && !requires_own_user(communicator))) return registry;
+  const auto trusted = has_roles_ ? check_role(connection, peer_kind::replica, /*claimed_name=*/std::nullopt)
+                                  : check_callee(communicator, connection);
   if (trusted) return registry->ice_fixed(connection);
   return fail(errc::unavailable,
               "the login credentials were not sent to {}, because that peer has not proved that it is a replica: {}",

@@ -14,7 +14,6 @@
 #include <fstream>
 #include <limits>
 
-#include "muster/grid/node/processes/proc_text.hpp"
 #include "muster/os/file.hpp"
 
 namespace muster::os {
@@ -107,6 +106,32 @@ result<std::optional<account>> account_for(const std::string& user, bool allows_
   return *std::move(found);
 }
 
+id_range spare_ids() {
+  // Take the last sixteenth of the largest range, far from the ids of accounts and of /etc/subuid. Stay below the ids
+  // that systemd reserves for containers' files, and below 2^31, which some programs take for negative.
+  constexpr std::uint64_t end_max = 0x7FFE'0000;
+  const auto ranges = mapped_users();
+  if (!can_switch_users() || ranges.empty()) return {};
+  const auto largest = std::ranges::max(ranges, {}, &id_range::count);
+  const auto count = std::min(largest.count, end_max - std::min(end_max, largest.inside));
+  return {.inside = largest.inside + count - (count / 16), .count = count / 16};
+}
+
+result<bool> is_known_id(uid_t id) {
+  // 65534 stands for every user that a namespace does not map, and 65535 is -1 in the calls with 16 bits.
+  if (id == 65534 || id == 65535) return true;
+  const auto user = look_up_account(::getpwuid_r, id);
+  if (user || user.error().code != errc::invalid_argument) return user.transform([](const account&) { return true; });
+  std::array<char, 65536> buffer{};
+  group entry{};
+  group* found = nullptr;
+  const int failure = ::getgrgid_r(id, &entry, buffer.data(), buffer.size(), &found);
+  if (failure == 0) return found != nullptr;
+  return fail(errc::unavailable, "cannot look up the group {}: {}", id, system_message(failure));
+}
+
+uid_t own_user_id() { return ::geteuid(); }
+
 std::optional<account> own_account() {
   auto found = look_up_account(::getpwuid_r, ::geteuid());
   return found ? std::optional{*std::move(found)} : std::nullopt;
@@ -119,6 +144,7 @@ std::string owner_of_file(const std::string& path) {
 }
 
 std::vector<gid_t> groups_of(const account& user) {
+  if (user.is_dynamic) return {user.group};  // an account may happen to have the same name
   std::vector<gid_t> groups(32);
   while (true) {
     const int capacity = static_cast<int>(groups.size());

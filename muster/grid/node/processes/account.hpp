@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "muster/base/result.hpp"
+#include "muster/grid/node/processes/proc_text.hpp"
 
 namespace muster::os {
 
@@ -16,6 +17,7 @@ struct account {
   gid_t group{};
   std::string home{};
   std::string shell{};
+  bool is_dynamic{false};  ///< the id belongs to one application, and is not in the user database
 };
 
 /// Returns the account that a server must switch to, or nothing if the server keeps the node daemon's account. `user`
@@ -25,6 +27,15 @@ struct account {
 /// Fails with `invalid_argument` if there is no such account. Fails with `permission_denied` if the daemon needs to
 /// switch but cannot, or if the server would run as root without `allows_root`.
 [[nodiscard]] result<std::optional<account>> account_for(const std::string& user, bool allows_root);
+
+/// The ids that this process can give to programs as both their user and their group. The range is empty if it cannot
+/// switch users.
+[[nodiscard]] id_range spare_ids();
+
+/// Whether a user or a group has this id, or the kernel gives it a special meaning. The call blocks.
+[[nodiscard]] result<bool> is_known_id(uid_t id);
+
+[[nodiscard]] uid_t own_user_id();
 
 /// This process's account. Returns nothing if the user database lacks it, as in many containers. The call blocks.
 [[nodiscard]] std::optional<account> own_account();

@@ -1,5 +1,11 @@
 #include "muster/grid/node/processes/listening_process.hpp"
 
+#include <linux/inet_diag.h>
+#include <linux/netlink.h>
+#include <linux/sock_diag.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -98,6 +104,31 @@ std::optional<listed_socket> calling_socket_of(const local_connection& connectio
   return std::nullopt;
 }
 
+template <typename Body>
+struct netlink_message {
+  nlmsghdr header{};
+  Body body{};
+};
+
+/// Asks the kernel for the client's socket; see sock_diag(7). The kernel has answered by the time that `send` returns.
+std::optional<inet_diag_msg> diagnose(const local_connection& connection) {
+  netlink_message<inet_diag_req_v2> request{
+      .header = {sizeof request, SOCK_DIAG_BY_FAMILY, NLM_F_REQUEST, /*nlmsg_seq=*/0, /*nlmsg_pid=*/0}};
+  request.body.sdiag_family = AF_INET6;  // the kernel also finds an IPv4 socket by its mapped addresses
+  request.body.sdiag_protocol = IPPROTO_TCP;
+  auto& id = request.body.id;
+  id.idiag_sport = htons(connection.port);
+  id.idiag_dport = htons(connection.called_port);
+  std::memcpy(&id.idiag_src, connection.address.data(), sizeof id.idiag_src);
+  std::memcpy(&id.idiag_dst, connection.called_address.data(), sizeof id.idiag_dst);
+  std::ranges::fill(id.idiag_cookie, INET_DIAG_NOCOOKIE);
+  netlink_message<inet_diag_msg> answer;
+  const file_descriptor kernel{::socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_SOCK_DIAG)};
+  const bool has_answer =
+      ::send(kernel.get(), &request, sizeof request, 0) > 0 && ::recv(kernel.get(), &answer, sizeof answer, 0) > 0;
+  return has_answer && answer.header.nlmsg_type == SOCK_DIAG_BY_FAMILY ? std::optional{answer.body} : std::nullopt;
+}
+
 std::optional<uid_t> user_of(pid_t pid) { return parse_real_user(read_proc_file(pid, "status")); }
 
 bool may_have(pid_t pid, const listed_socket& socket) {
@@ -122,6 +153,20 @@ std::vector<pid_t> relatives_of(pid_t server) {
 }
 
 }  // namespace
+
+std::optional<uid_t> owner_of(const local_connection& connection) {
+  // The kernel reports the user 0 for a socket that no process holds, which has no inode. And if the connection is
+  // gone, it describes the socket that listens on that port instead.
+  if (const auto found = diagnose(connection)) {
+    return found->idiag_state == TCP_ESTABLISHED && found->idiag_inode != 0 ? std::optional{found->idiag_uid}
+                                                                            : std::nullopt;
+  }
+  const auto listed = calling_socket_of(connection);
+  const auto called = table_text_of(connection.called_address, connection.called_port);
+  // The row of an IPv4 socket has only the end of the mapped address.
+  const bool is_open = listed && listed->name != "socket:[0]" && called.ends_with(listed->remote_address);
+  return is_open ? std::optional{listed->user} : std::nullopt;
+}
 
 bool belongs_to_server(const local_connection& connection, pid_t server) {
   // Retry, because the kernel may skip a row of its table if another row is removed during the read.

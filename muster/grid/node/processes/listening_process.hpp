@@ -24,7 +24,13 @@ struct local_connection {
   std::array<std::uint8_t, 16> address{};  ///< the client's address; an IPv4 address is mapped to IPv6
   std::uint16_t port{0};
   std::uint16_t called_port{0};
+  std::array<std::uint8_t, 16> called_address{};  ///< only `owner_of` needs it
 };
+
+/// The user who owns the socket at `connection.address`, which may also be the side that has accepted the connection.
+/// Returns nullopt if that socket is not on this machine, or is no longer open. It takes constant time, unless the
+/// kernel lacks sock_diag(7).
+[[nodiscard]] std::optional<uid_t> owner_of(const local_connection& connection);
 
 /// Whether the client's socket belongs to the process `server`, to a descendant, or to a process with the same server
 /// mark (an inherited tag; see process_mark.hpp) and the same user. The mark alone is not enough, because any user can
