@@ -33,11 +33,11 @@ WITHOUT_TRACING = ("setpriv", "--bounding-set=-sys_ptrace")
 class InheritanceTest(LocatorTest):
     def test_an_ice_server_does_not_get_the_operators_token(self):
         self.agent.stop()
-        self.agent.start(env={"MUSTER_TOKEN": "s3cret", "CONSUL_HTTP_TOKEN": "s3cret", "KEPT": "yes"})
+        self.agent.start(env={"MUSTER_TOKEN": "s3cret", "CONSUL_HTTP_TOKEN": "s3cret", "TZ": "UTC"})
         self.deploy(script("s", f"env > {self.folder}/scratch/env", envs=["COPY=$MUSTER_TOKEN"]))
         self.admin.startServer("s")
         variables = (self.folder / "scratch/env").read_text()
-        self.assertIn("KEPT=yes", variables)
+        self.assertIn("TZ=UTC", variables)
         self.assertNotIn("s3cret", variables)
 
     @needs_users

@@ -150,13 +150,14 @@ class StopTest(RunTest):
 
 class SurroundingsTest(RunTest):
     @needs_users
-    def test_a_program_gets_the_agents_variables_but_not_its_token_or_its_home(self):
+    def test_a_program_of_another_user_gets_only_the_agents_public_variables(self):
         self.agent = self.grid.add_server("a", "--run-programs").start(
-            env={"MUSTER_TOKEN": "secret", "HOME": "/root", "XDG_RUNTIME_DIR": "/run/user/0", "COLOUR": "red"})
-        self.muster("run", "web", "--check", "tcp", "--", "./web")
+            env={"MUSTER_TOKEN": "secret", "HOME": "/root", "XDG_RUNTIME_DIR": "/run/user/0", "KEY": "x", "TZ": "UTC"})
+        self.muster("run", "web", "--as", "nobody", "--env", "COLOUR=red", "--check", "tcp", "--", "./web")
         variables, nobody = ask(*self.ports())["environment"], pwd.getpwnam("nobody")
-        names = ("MUSTER_TOKEN", "XDG_RUNTIME_DIR", "COLOUR", "HOME", "USER")
-        self.assertEqual([variables.get(name) for name in names], [None, None, "red", nobody.pw_dir, "nobody"])
+        names = ("MUSTER_TOKEN", "XDG_RUNTIME_DIR", "KEY", "TZ", "COLOUR", "HOME", "USER")
+        self.assertEqual([variables.get(name) for name in names],
+                         [None, None, None, "UTC", "red", nobody.pw_dir, "nobody"])
 
     def test_a_restart_follows_a_link_that_has_moved(self):
         self.start_server()

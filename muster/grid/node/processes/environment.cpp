@@ -30,6 +30,12 @@ variable_reference reference_at_start(std::string_view text) {
   return {text.substr(1, end - 1), end};
 }
 
+bool is_among(std::initializer_list<std::string_view> names, const std::string& variable) {
+  return std::ranges::any_of(names, [&](std::string_view name) {
+    return name.ends_with('_') ? variable.starts_with(name) : variable == name;
+  });
+}
+
 }  // namespace
 
 environment environment::inherited() {
@@ -67,10 +73,17 @@ environment environment::with_changes(std::span<const std::string> changes, valu
 
 environment environment::without(std::initializer_list<std::string_view> names) const {
   environment out = *this;
-  std::erase_if(out.variables_, [&](const auto& variable) {
-    return std::ranges::any_of(names, [&](std::string_view name) {
-      return name.ends_with('_') ? variable.first.starts_with(name) : variable.first == name;
-    });
+  std::erase_if(out.variables_, [&](const auto& variable) { return is_among(names, variable.first); });
+  return out;
+}
+
+environment environment::only_public() const {
+  environment out = *this;
+  // The locale's variables are named one by one, because people use other names with `LC_` to pass values through ssh.
+  std::erase_if(out.variables_, [](const auto& variable) {
+    return !is_among({"PATH", "LANG", "LANGUAGE", "LC_ALL", "LC_COLLATE", "LC_CTYPE", "LC_MESSAGES", "LC_MONETARY",
+                      "LC_NUMERIC", "LC_TIME", "TZ", "MUSTER_ADDR", "MUSTER_CACERT"},
+                     variable.first);
   });
   return out;
 }

@@ -33,6 +33,8 @@ class environment {
   [[nodiscard]] environment without_secrets() const;
   /// A copy without the variables that describe this process's user and its session, such as HOME and XDG_RUNTIME_DIR.
   [[nodiscard]] environment without_user() const;
+  /// A copy with only the few variables that hold no secrets and that most programs need, such as PATH, LANG and TZ.
+  [[nodiscard]] environment only_public() const;
   /// A copy that has HOME, USER, LOGNAME and SHELL. Those that are missing come from the account.
   [[nodiscard]] environment with_user(const account& user) const;
   /// A copy in which MUSTER_ADDR is `url`, unless the variable is set already or `url` is empty.

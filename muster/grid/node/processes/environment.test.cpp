@@ -23,6 +23,12 @@ TEST(environment, describes_the_new_user_and_keeps_no_secret) {
             (texts{"HOME=/srv/web", "HOMEPAGE=x", "LANG=C", "LOGNAME=web", "SHELL=/bin/sh", "USER=web"}));
 }
 
+TEST(environment, passes_no_unknown_variable_to_another_user) {
+  const auto own = environment{}.with_changes(
+      texts{"AWS_SECRET_ACCESS_KEY=x", "LC_ALL=C", "LC_PASSWORD=x", "PATH=/bin", "PATHS=x", "TZ=UTC", "https_proxy=x"});
+  EXPECT_EQ(own.only_public().entries(), (texts{"LC_ALL=C", "PATH=/bin", "TZ=UTC"}));
+}
+
 TEST(environment, searches_the_path_only_for_a_bare_name) {
   const environment variables = environment{}.with_changes(texts{"PATH=/a:b:"});
   EXPECT_EQ(variables.paths_for("x"), (texts{"/a/x", "b/x", "./x"}));

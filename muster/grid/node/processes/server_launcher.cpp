@@ -124,8 +124,7 @@ result<spawned_process> server_launcher::launch(const descriptor::server_plan& p
     *errors = shares_file ? copy_of(*output) : copier_.pipe_to(std::move(*errors), journal);
   }
   using enum environment::values;
-  const auto inherited =
-      uses_ice ? environment_.without_tokens() : environment_of_program(user, plan.working_directory);
+  const auto inherited = uses_ice ? inherited_by(user) : environment_of_program(user, plan.working_directory);
   const auto variables = inherited.with_changes(from_file->variables, literal)
                              .with_changes(plan.environment, uses_ice ? expanded : literal);
   auto child = spawn({
@@ -173,7 +172,8 @@ result<void> server_launcher::check_paths(const descriptor::server_plan& plan,
   if (!from_file) return fail(from_file.error());
   using enum environment::values;
   const bool uses_ice = descriptor::read_program_traits(descriptor::properties_of(plan)).uses_ice;
-  const auto paths = environment_.with_changes(from_file->variables, literal)
+  const auto paths = inherited_by(user)
+                         .with_changes(from_file->variables, literal)
                          .with_changes(plan.environment, uses_ice ? expanded : literal)
                          .paths_for(plan.executable);
   const auto as_user = user ? fmt::format(" as the user '{}'", user->name) : "";
@@ -204,9 +204,14 @@ result<void> server_launcher::check_paths(const descriptor::server_plan& plan,
   return fail(errc::unavailable, "cannot execute '{}'{}: {}", plan.executable, as_user, system_message(reason));
 }
 
+environment server_launcher::inherited_by(const std::optional<account>& user) const {
+  if (settings_.agent_url.empty() || !user || user->user == ::geteuid()) return environment_.without_tokens();
+  return environment_.only_public().with_user(*user);
+}
+
 environment server_launcher::environment_of_program(const std::optional<account>& user,
                                                     const std::string& working_directory) const {
-  auto out = environment_.without_secrets();
+  auto out = inherited_by(user).without_secrets();
   if (user && user->user != ::geteuid()) out = out.without_user();
   if (const auto described = user ? user : own_account()) out = out.with_user(*described);
   if (!working_directory.starts_with('/')) return out;

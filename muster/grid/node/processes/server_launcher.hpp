@@ -27,7 +27,7 @@ class server_launcher {
     /// The directory whose environment files the node may read with its own rights, instead of the server's. This
     /// applies only to files directly in it, and only if no other user may write there.
     std::filesystem::path environment_folder{};
-    std::string agent_url{};  ///< the default value of MUSTER_ADDR for servers
+    std::string agent_url{};  ///< the default value of MUSTER_ADDR for servers; empty unless the node is an agent
   };
 
   /// Prepares this process for having many children: raises its limit of open files.
@@ -51,6 +51,8 @@ class server_launcher {
   void flush_output() const { copier_.flush(); }
 
  private:
+  /// The node's variables that a process of this user may get. An agent gives another user only the public ones.
+  [[nodiscard]] environment inherited_by(const std::optional<account>& user) const;
   /// The base environment of a non-Ice program, to which its own variables are added.
   [[nodiscard]] environment environment_of_program(const std::optional<account>& user,
                                                    const std::string& working_directory) const;
