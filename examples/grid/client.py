@@ -15,7 +15,7 @@ import Demo  # noqa: E402
 
 with Ice.initialize(sys.argv) as communicator:
     if not communicator.getDefaultLocator():
-        sys.exit("client.py: set Ice.Default.Locator, for example with --Ice.Config=var/client.conf")
+        sys.exit("client.py: set Ice.Default.Locator, for example with --Ice.Config=var/locator.conf")
     try:
         print(Demo.HelloPrx.uncheckedCast(communicator.stringToProxy("hello")).greet("world"))
     except Ice.LocalException as failure:

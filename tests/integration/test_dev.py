@@ -15,11 +15,12 @@ import tempfile
 import unittest
 
 import Ice
-from support.commands import muster
+from support.commands import muster, run as run_program
 from support.grid import MUSTER, WAIT_MAX_S, wait_until
 from support.ice_client import admin_session, communicator, locator_of
 from support.nodes import is_alive
 from support.ports import free_ports
+from support.privileges import needs_users
 from support.program import Program
 from support.small_project import write_small_project
 
@@ -99,7 +100,8 @@ class DevTest(unittest.TestCase):
 
 class RunTest(DevTest):
     def add_object(self, locator, name):
-        with communicator(locator) as client, admin_session(client, "MusterGrid") as admin:
+        login = {"user": "admin", "password": re.search("Password=(.*)", self.read("client.conf"))[1]}
+        with communicator(locator) as client, admin_session(client, "MusterGrid", **login) as admin:
             admin.addObjectWithType(client.stringToProxy(f"{name}:tcp -h 127.0.0.1 -p 10000"), "::Test::Object")
 
     def find_object(self, port, name):
@@ -107,9 +109,16 @@ class RunTest(DevTest):
             return locator_of(client).findObjectById(Ice.Identity(name=name))
 
     def test_with_failover_a_slave_takes_over_and_the_killed_master_returns(self):
-        with Run("--failover", "--data", self.data, "--port", str(free_ports(33))) as run:
+        first_port = free_ports(33)
+        with Run("--failover", "--data", self.data, "--port", str(first_port)) as run:
             run.wait_ready()
             self.assertEqual(run.run_suggestion(1).count(" in_sync"), 3)
+            tls = f"{self.data}/failover/etcd-tls/own"
+            for etcd_port in (first_port + 10, first_port + 11):
+                curl = ("curl", "--silent", "--insecure", "--http1.1", f"https://127.0.0.1:{etcd_port}/version")
+                self.assertEqual(run_program(*curl).stdout, "")
+                self.assertIn("etcdserver",
+                              run_program(*curl, "--cert", f"{tls}/cert.pem", "--key", f"{tls}/key.pem").stdout)
             run.run_suggestion(2)
             master = run.wait_line(r"^\[(replica-.)\] Took over from the old master")[1]
             run.wait_story(master, "This replica is now the master.")
@@ -192,6 +201,34 @@ class RunTest(DevTest):
             command = [MUSTER, "cluster", "members", f"--Ice.Config={self.data}/client.conf"]
             wait_until(lambda: re.search("shop-c .*unreachable", subprocess.check_output(command, text=True)),
                        "the registry sees the failure")
+
+    def test_the_grid_accepts_only_the_password_that_it_prints_and_keeps_private(self):
+        file, port = pathlib.Path(self.data, "client.conf"), free_ports(32)
+        file.write_text("# from an earlier run")
+        file.chmod(0o644)
+        with Run("--data", self.data, "--port", str(port)) as run:
+            run.wait_ready(5)
+            password = run.wait_line(r"log in as admin, with the password (\w{24})\)")[1]
+            self.assertEqual(file.stat().st_mode & 0o777, 0o600)
+            for tried, status in ((password, 0), ("any", 1)):
+                for where in (f"--locator={run.locators()[0]}", f"--agent=http://127.0.0.1:{port + 20}"):
+                    result = run_program(MUSTER, "token", "list", where, "--username=admin", f"--password={tried}")
+                    self.assertEqual(result.returncode, status, result.stderr)
+
+    @needs_users
+    def test_another_user_cannot_join_the_grid_as_a_replica(self):
+        os.chmod(self.data, 0o755)
+        home = pathlib.Path(self.data, "other")
+        home.mkdir()
+        os.chown(home, 4000, 4000)
+        with Run("--data", self.data, "--port", str(free_ports(32))) as run:
+            run.wait_ready(5)
+            with Program("setpriv", "--reuid=4000", "--regid=4000", "--clear-groups", shutil.copy(MUSTER, home),
+                         "registry", f"--Ice.Default.Locator={run.locators()[0]}", "--IceGrid.Registry.ReplicaName=x",
+                         f"--IceGrid.Registry.LMDB.Path={home}/db", "--IceGrid.Registry.Discovery.Enabled=0",
+                         *(f"--IceGrid.Registry.{adapter}.Endpoints=tcp -h 127.0.0.1"
+                           for adapter in ("Client", "Server", "Internal"))):
+                wait_until(lambda: "event=local_peer_refused" in self.read("master", "log"), "the master refuses")
 
     def test_a_second_run_on_other_ports_does_not_overwrite_the_files_of_the_first(self):
         with Run("--data", self.data, "--port", str(free_ports(32))) as run:

@@ -11,7 +11,6 @@ from support.commands import muster, run
 from support.grid import wait_until
 from support.node_test import NodeTest
 from support.ports import free_port
-from support.privileges import needs_namespaces
 from support.program import Program
 
 ICE_38 = Path(os.environ["MUSTER_ICE_38"])
@@ -95,13 +94,12 @@ class Ice38Test(NodeTest):
         wait_until(lambda: muster("replicas", "promote", "slave1", "--locator", self.grid.locator), "it is promoted")
         self.icegridadmin("application remove Hello")
 
-    @needs_namespaces
     def test_the_client_does_not_refuse_the_configuration_of_the_demo(self):
         self.start_all()
-        script = 'mount --bind "$1" /usr/bin/python3 && source "$2" && data=$3 locator=$4 write_client_config'
-        run("unshare", "--mount", "bash", "-c", script, "bash", ICE_38 / "python3",
-            EXAMPLE.parents[1] / "tools/demo/grid.sh", self.grid.scratch, self.grid.locator).check_returncode()
-        result = run(ICE_38 / "python3", EXAMPLE / "client.py", f"--Ice.Config={self.grid.scratch}/client.conf")
+        script = 'source "$1" && data=$2 locator=$3 password=secret write_client_configs'
+        run("bash", "-c", script, "bash", EXAMPLE.parents[1] / "tools/demo/grid.sh",
+            self.grid.scratch, self.grid.locator).check_returncode()
+        result = run(ICE_38 / "python3", EXAMPLE / "client.py", f"--Ice.Config={self.grid.scratch}/locator.conf")
         self.assertIn("Hello, world!", result.stdout + result.stderr)
 
     def test_a_slave_forwards_a_registration(self):

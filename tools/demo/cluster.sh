@@ -22,6 +22,7 @@ start_cluster_agent() { # start_cluster_agent PORT
   export MUSTER_ADDR=127.0.0.1:$port
   log_of["agent"]=$data/agent.log
   exec_detached "$muster" agent --dev --Muster.Agent.Http.Endpoint="$MUSTER_ADDR" --Muster.Agent.Dns.Endpoint= \
+    --Muster.Peers.RequireOwnUser=1 \
     --Ice.Default.Locator="IceGrid/Locator:tcp -h 127.0.0.1 -p $((port + 1))" \
     --IceGrid.Registry.Client.Endpoints="tcp -h 127.0.0.1 -p $((port + 1))" \
     --IceGrid.Registry.Server.Endpoints="tcp -h 127.0.0.1 -p $((port + 2))" \

@@ -1,13 +1,22 @@
 # What "./dev run --failover" adds to grid.sh: etcd, and replicas that come back. ./dev sources this file.
 
+# Whoever can write to etcd chooses the master, so both of its ports require a certificate that only this user can read.
 start_etcd() { # start_etcd PORT
-  local peer_url=http://127.0.0.1:$(($1 + 1))
-  etcd_url=http://127.0.0.1:$1
+  local peer_url=https://127.0.0.1:$(($1 + 1)) tls=$data/etcd-tls
+  etcd_url=https://127.0.0.1:$1
   need_free_port "$1"
   need_free_port $(($1 + 1))
   need_unpacked etcd etcd-server
   log_of['etcd']=$data/etcd.log
+  rm -rf "$tls"
+  mkdir -m 700 "$tls"
+  { "$muster" tls authority "$tls/ca" && "$muster" tls certificate etcd --ca "$tls/ca" --out "$tls/own"; } >/dev/null ||
+    die "cannot create a certificate for etcd in $tls"
+  tls+=/own
   exec_detached etcd --data-dir "$data/etcd" --auto-compaction-retention 1h --initial-cluster "default=$peer_url" \
+    --client-cert-auth --trusted-ca-file "$tls/ca.pem" --cert-file "$tls/cert.pem" --key-file "$tls/key.pem" \
+    --peer-client-cert-auth --peer-trusted-ca-file "$tls/ca.pem" \
+    --peer-cert-file "$tls/cert.pem" --peer-key-file "$tls/key.pem" \
     --listen-client-urls "$etcd_url" --advertise-client-urls "$etcd_url" \
     --listen-peer-urls "$peer_url" --initial-advertise-peer-urls "$peer_url" >>"${log_of['etcd']}" 2>&1 </dev/null &
   pid_of['etcd']=$!
@@ -16,6 +25,9 @@ start_etcd() { # start_etcd PORT
 print_arbiter_properties() {
   echo "Muster.Registry.Arbiter=etcd"
   echo "Muster.Registry.Arbiter.Endpoints=$etcd_url"
+  echo "Muster.Registry.Arbiter.CAs=$data/etcd-tls/own/ca.pem"
+  echo "Muster.Registry.Arbiter.CertFile=$data/etcd-tls/own/cert.pem"
+  echo "Muster.Registry.Arbiter.KeyFile=$data/etcd-tls/own/key.pem"
 }
 
 are_in_sync() { # are_in_sync COUNT

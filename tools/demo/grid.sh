@@ -17,9 +17,9 @@ write_replica_config() { # write_replica_config NAME PORT
     echo "IceGrid.Registry.Server.Endpoints=tcp -h 127.0.0.1"
     echo "IceGrid.Registry.Internal.Endpoints=tcp -h 127.0.0.1"
     echo "IceGrid.Registry.DynamicRegistration=1"
-    echo "# Any user may administer: this grid listens on loopback only."
-    echo "IceGrid.Registry.PermissionsVerifier=MusterGrid/NullPermissionsVerifier"
-    echo "IceGrid.Registry.AdminPermissionsVerifier=MusterGrid/NullPermissionsVerifier"
+    echo "IceGrid.Registry.CryptPasswords=$data/passwords"
+    echo "IceGrid.Registry.AdminCryptPasswords=$data/passwords"
+    echo "Muster.Peers.RequireOwnUser=1"
     echo "Muster.Registry.Http.Endpoint=127.0.0.1:$((port + http_offset))"
     echo "Muster.Registry.Http.Anonymous=register"
     echo "Muster.Registry.Dns.Endpoint=127.0.0.1:$((port + dns_offset))"
@@ -37,20 +37,38 @@ Ice.Default.Locator=$locator
 IceGrid.Node.Name=node-1
 IceGrid.Node.Data=$data/node-1/data
 IceGrid.Node.Output=$data/node-1
+Muster.Peers.RequireOwnUser=1
 # The example runs as the user of ./dev run, even if that is root.
 IceGrid.Node.AllowRunningServersAsRoot=$((EUID == 0))
 TXT
 }
 
-write_client_config() {
-  cat >"$data/client.conf" <<TXT
-# Written by ./dev run at each start, for clients, icegridadmin and muster app.
+# Copies standard input to a file that only this user can read. It does not reuse an old file, which others may have open.
+write_private_file() { # write_private_file PATH
+  rm -f "$1"
+  (umask 077 && cat >"$1") || die "cannot write $1"
+}
+
+# Sets $password. Each start makes a new one, so it does not matter who has seen the files of an earlier run.
+make_password() {
+  password=$(openssl rand -hex 12) || die "cannot make a password; install the package openssl"
+  write_private_file "$data/passwords" <<<"admin $(openssl passwd -6 -stdin <<<"$password")"
+}
+
+write_client_configs() {
+  write_private_file "$data/client.conf" <<TXT
+# Written by ./dev run at each start, for muster's commands and icegridadmin.
+Ice.Default.Locator=$locator
+IceGridAdmin.Username=admin
+IceGridAdmin.Password=$password
+# Do not send the password to another user who listens on the port of a replica that is down.
+Muster.Peers.RequireOwnUser=1
+TXT
+  # A client of Ice 3.8 refuses a file with the properties of IceGridAdmin.
+  cat >"$data/locator.conf" <<TXT
+# Written by ./dev run at each start, for Ice clients.
 Ice.Default.Locator=$locator
 TXT
-  # A client of Ice 3.8 refuses a file with these properties.
-  if /usr/bin/python3 -E -c 'import sys, Ice; sys.exit(Ice.intVersion() >= 30800)'; then
-    printf 'IceGridAdmin.%s\n' Username=me Password=any >>"$data/client.conf"
-  fi
 }
 
 # Runs until no replica is left. Ctrl-C exits through the traps.
@@ -124,6 +142,8 @@ run_registry() { # run_registry REPLICAS PORT
   [ -n "${MUSTER_BIN:-}" ] || setup build run
   programs greeter installable # the README's program, and all that cpack and "cmake --install" need
   lock_data
+  make_password
+  write_client_configs
 
   stop_all_on_exit
   start_actor_nodes
@@ -134,14 +154,13 @@ run_registry() { # run_registry REPLICAS PORT
     start_program "$name" registry
   done
   for ((i = 0; i < replicas; ++i)); do wait_until_ready "${names[i]}" replica_answers "${ports[i]}"; done
-  write_client_config
   [ -z "$failover" ] || wait_until_ready etcd are_in_sync "$replicas"
   write_node_config
   start_program node-1 node
   wait_until_ready node-1 node_answers
   deploy_examples
   wait_until_ready "${actor_nodes[0]}" are_actors_listed
-  echo "The console: http://127.0.0.1:$((port + http_offset))/ui/ (to change things, log in with any name)"
+  echo "The console: http://127.0.0.1:$((port + http_offset))/ui/ (log in as admin, with the password $password)"
   ((replicas == 1)) || echo "Each replica serves it, for example at http://127.0.0.1:$((ports[-1] + http_offset))/ui/"
   for name in "${names[@]}" node-1 "${actor_nodes[0]}"; do follow_log "$name"; done
   if [ -n "$failover" ]; then
@@ -160,7 +179,7 @@ print_things_to_try() { # print_things_to_try LAST_PORT REPLICA...
   shift
   printf -v tool %q "$muster"
   printf -v login -- '--Ice.Config=%q' "$data/client.conf"
-  printf -v client '%q --Ice.Config=%q' "$PWD/examples/grid/client.py" "$data/client.conf"
+  printf -v client '%q --Ice.Config=%q' "$PWD/examples/grid/client.py" "$data/locator.conf"
   if (($# > 1)); then
     master=$(current_master) || true
     suggestion_2="Kill the master, stop the server and call again. The slave asks the node to start the server.

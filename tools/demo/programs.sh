@@ -41,6 +41,10 @@ lock_data() {
   local lock
   mkdir -p "$data" || die "cannot create the directory $data"
   data=$(readlink -f "$data")
+  # Whoever may write there could replace the configurations, and so run programs as this user.
+  [ -O "$data" ] || die "the directory $data belongs to another user; choose another with --data DIR"
+  chmod go-w "$data"
+  umask go-w
   exec {lock}<"$data"
   flock --wait 2 "$lock" || die "another ./dev run uses $data; stop it, or choose another directory with --data DIR"
 }
