@@ -40,12 +40,12 @@ void inspector::inspect_this_process(const node_protocol::inspection& request,
                   });
 }
 
-void inspector::perform(const grid_node::inspection_job& job, bool allows_root,
+void inspector::perform(const grid_node::inspection_job& job, const os::server_accounts& accounts,
                         const node_protocol::inspection_done& done) {
   if (!job.server) return inspect_this_process(job.content, done);
   if (const auto* request = std::get_if<node_protocol::file_read>(&job.content)) {
-    if (job.is_removed) return files_.read_left_file(*job.server, allows_root, *request, done);
-    return files_.read_server_file(*job.server, allows_root, *request, done);
+    if (job.is_removed) return files_.read_left_file(*job.server, accounts, *request, done);
+    return files_.read_server_file(*job.server, accounts, *request, done);
   }
   const auto process = ice::to_proxy(communicator_, job.process.content());
   if (!process) return done(fail(process.error()));

@@ -29,11 +29,11 @@ class inspector {
 
   void inspect_this_process(const node_protocol::inspection& request, const node_protocol::inspection_done& done);
   /// Inspects `job.server`, or this process if the job names no server. A server's files are read as the server's user.
-  /// `allows_root` (the property IceGrid.Node.AllowRunningServersAsRoot) says whether that user may be root.
-  void perform(const grid_node::inspection_job& job, bool allows_root, const node_protocol::inspection_done& done);
-  void read_error_output(const grid_node::read_error_output& call, bool allows_root,
+  void perform(const grid_node::inspection_job& job, const os::server_accounts& accounts,
+               const node_protocol::inspection_done& done);
+  void read_error_output(const grid_node::read_error_output& call, const os::server_accounts& accounts,
                          const node_protocol::inspection_done& done) {
-    files_.read_error_output(*call.plan, allows_root, call.not_before, done);
+    files_.read_error_output(*call.plan, accounts, call.not_before, done);
   }
 
  private:

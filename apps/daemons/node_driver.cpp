@@ -336,7 +336,7 @@ void node_driver::perform(const grid_node::check_port& call, const call_answer& 
 
 void node_driver::perform(const grid_node::read_error_output& call, const call_answer& finish) {
   inspector_.read_error_output(
-      call, settings_.allows_root, [finish](const result<node_protocol::inspection_result>& read) {
+      call, host_->tools().accounts, [finish](const result<node_protocol::inspection_result>& read) {
         finish(read.transform([](const auto& lines) { return std::get<node_protocol::file_chunk>(lines).text; }));
       });
 }
@@ -351,9 +351,9 @@ void node_driver::inspect(const grid_node::inspection_job& job) {
   if (const auto* read = std::get_if<node_protocol::file_read>(&job.content);
       job.server && read != nullptr && read->log == node_protocol::last_lines_log) {
     const auto offset = host_->last_start_of(job.server->id).error_offset;
-    return inspector_.read_error_output({job.server, offset}, settings_.allows_root, done);
+    return inspector_.read_error_output({job.server, offset}, host_->tools().accounts, done);
   }
-  inspector_.perform(job, settings_.allows_root, done);
+  inspector_.perform(job, host_->tools().accounts, done);
 }
 
 void node_driver::end_with(void (grid_node::node::*last_input)(instant)) {

@@ -48,7 +48,9 @@ class RolloutTest(RunTest):
         return [(one["kind"], one["state"]) for one in self.agent.api().get("/rollouts")]
 
     def variables(self):
-        return self.agent.api(self.agent.token).get(f"/servers/{min(self.servers('id'))}")["environment"]
+        """Those of `--env`."""
+        server = self.agent.api(self.agent.token).get(f"/servers/{min(self.servers('id'))}")
+        return [variable for variable in server["environment"] if variable != "MUSTER_OWN_USER=1"]
 
 
 class MasterTest(RolloutTest):

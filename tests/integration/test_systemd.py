@@ -55,7 +55,7 @@ class MachineTest(unittest.TestCase):
         write_files(self.root / "etc/default", {AGENT: f"OPTIONS={options}\n"})
 
     def programs(self):
-        return self.machine.pids("--euid nobody --exact sleep")
+        return self.machine.pids("--full --exact 'sleep infinity'")
 
     def pids(self, unit=AGENT):
         """Those of the daemon and of its programs."""

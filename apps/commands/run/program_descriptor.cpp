@@ -11,6 +11,7 @@
 #include "apps/commands/operate/api_client.hpp"
 #include "muster/config/number_text.hpp"
 #include "muster/grid/catalog/descriptor/copies.hpp"
+#include "muster/grid/catalog/descriptor/program_traits.hpp"
 
 namespace muster::apps {
 namespace {
@@ -34,8 +35,13 @@ std::string as_xml(std::string_view text) {
   return out;
 }
 
-std::string server_text(const std::string& name, const program_template& program) {
-  std::string out = fmt::format(R"(      <server id="{}-${{copy}}")", name);
+std::string server_text(const program_application& application) {
+  auto program = application.program;
+  // The variable precedes those of --env, but follows the PORT of --port. There, `--keep` in 0.9.0 preserves it too.
+  auto& variables = program.environment;
+  const auto position = variables.begin() + (program.has_fixed_port() && !variables.empty() ? 1 : 0);
+  if (application.has_own_user) variables.emplace(position, descriptor::own_user_variable);
+  std::string out = fmt::format(R"(      <server id="{}-${{copy}}")", application.name);
   for (const auto& [attribute, value] : {std::pair{"exe", &program.exe},
                                          {"pwd", &program.pwd},
                                          {"activation", &program.activation},
@@ -100,7 +106,7 @@ std::string descriptor_text(const program_application& application) {
       <parameter name="copy"/>
 {}    </server-template>
 )",
-                                application.name, run_description, server_text(application.name, application.program));
+                                application.name, run_description, server_text(application));
   out += node_list_text("on", application.allowed_nodes) + node_list_text("former", application.former_nodes);
   for (const auto& [node, text] : instances) {
     out += fmt::format("    <node name=\"{}\">\n{}    </node>\n", as_xml(node), text);
@@ -115,6 +121,7 @@ std::optional<program_application> read_program_application(const std::string& n
   if (const auto* program = descriptor.at("server_templates").as_object().if_contains("program")) {
     out.program = read_program_template(*program);
   }
+  out.has_own_user = std::erase(out.program.environment, descriptor::own_user_variable) != 0;
   out.allowed_nodes = read_node_list(descriptor, "on");
   out.former_nodes = read_node_list(descriptor, "former");
   for (const auto& server : descriptor.at("servers").as_object()) {

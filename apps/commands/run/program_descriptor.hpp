@@ -24,6 +24,8 @@ struct program_application {
   /// Whether the server ids end in `b`. With `--start-first` the old and the new copies run side by side, so each such
   /// update switches the ids, as between `web-1` and `web-1b`.
   bool has_second_ids{false};
+  /// Whether agents give the program its own user id. A new program gets one, and a deployed program keeps its user.
+  bool has_own_user{true};
 
   /// The suffix of a copy's server id, such as `1` or `1b`.
   [[nodiscard]] std::string label_of(int number) const;

@@ -87,7 +87,7 @@ void add_program_options(verb_parser& verb, deploy_program& out) {
   verb.add_value(
       "--as", "USER", out.user,
       "Run the program as this user on the node's machine. `root` requires IceGrid.Node.AllowRunningServersAsRoot=1 on "
-      "the agent. Default: `nobody` if the agent runs as root without --dev, otherwise the agent's user.");
+      "the agent. Default: a user id of its own if the agent runs as root without --dev, otherwise the agent's user.");
   verb.add_value("--tag", "TAG", out.tags, "Add a tag to the service. May be repeated.");
 }
 

@@ -19,6 +19,8 @@ using property_source = std::function<std::string_view(const std::string& name)>
 
 /// The property that names an environment file on the server's machine.
 inline constexpr const char* environment_file_property = "Muster.EnvironmentFile";
+/// The entry in a server's environment that asks an agent to give the server's application its own user id.
+inline constexpr std::string_view own_user_variable = "MUSTER_OWN_USER=1";
 
 /// How a server's program is run, according to the server's properties (docs/reference/programs.md).
 struct program_traits {

@@ -67,21 +67,18 @@ result<std::filesystem::path> file_of_server(const descriptor::server_plan& plan
 }
 
 template <typename Read>
-auto as_user_of(const descriptor::server_plan& plan, bool allows_root, const std::filesystem::path& path,
-                const Read& read) {
-  return [user_name = plan.user, allows_root, path, read]() -> result<node_protocol::file_chunk> {
-    const auto user = account_for(user_name, allows_root);
-    if (!user) return fail(user.error());
-    if (!*user) return read(path);  // the server runs under the node's account
-    const file_user_guard guard{**user};
-    if (!guard.is_active()) {
-      return fail(errc::permission_denied, "cannot switch to the user '{}' to read '{}'", (*user)->name, path.string());
-    }
-    auto chunk = read(path);
-    if (chunk || chunk.error().code != errc::unavailable) return chunk;
-    return fail(errc::unavailable, "{} (the node reads the file as the server's user, '{}')", chunk.error().message,
-                (*user)->name);
-  };
+result<node_protocol::file_chunk> read_as(const result<std::optional<account>>& user, const std::filesystem::path& path,
+                                          const Read& read) {
+  if (!user) return fail(user.error());
+  if (!*user) return read(path);  // the server runs under the node's account
+  const file_user_guard guard{**user};
+  if (!guard.is_active()) {
+    return fail(errc::permission_denied, "cannot switch to the user '{}' to read '{}'", (*user)->name, path.string());
+  }
+  auto chunk = read(path);
+  if (chunk || chunk.error().code != errc::unavailable) return chunk;
+  return fail(errc::unavailable, "{} (the node reads the file as the server's user, '{}')", chunk.error().message,
+              (*user)->name);
 }
 
 }  // namespace
@@ -102,7 +99,7 @@ void file_reader::read_own_file(const streams& own_streams, const node_protocol:
   post(path, std::move(read), done);
 }
 
-void file_reader::read_server_file(const descriptor::server_plan& plan, bool allows_root,
+void file_reader::read_server_file(const descriptor::server_plan& plan, const server_accounts& accounts,
                                    const node_protocol::file_read& request,
                                    const node_protocol::inspection_done& done) {
   const auto file = file_of_server(plan, request);
@@ -112,26 +109,19 @@ void file_reader::read_server_file(const descriptor::server_plan& plan, bool all
   const bool is_own_output = request.kind != file_kind::log || request.log == node_protocol::journal_log;
   const auto scope = is_own_output && is_without_ice(plan) ? last_lines_in::both_files : last_lines_in::file;
   const auto read = [request, scope](const std::filesystem::path& path) { return read_chunk(path, request, scope); };
-  post(*file, as_user_of(plan, allows_root, *file, read), done);
+  post(*file, [=] { return read_as(accounts.of(plan), *file, read); }, done);
 }
 
-void file_reader::read_left_file(const descriptor::server_plan& plan, bool allows_root,
+void file_reader::read_left_file(const descriptor::server_plan& plan, const server_accounts& accounts,
                                  const node_protocol::file_read& request, const node_protocol::inspection_done& done) {
   const auto file = check_file_name(plan.id).and_then([&] { return file_of_server(plan, request); });
   if (!file) return done(fail(file.error()));
-  const auto read_as_owner = [allows_root, path = *file, request] {
-    const auto read = [&](const auto& same) { return read_chunk(same, request, last_lines_in::both_files); };
-    auto owner = owner_of_file(path);
-    // Read as the default user if servers may not run as the file's owner. In a rootless container, the default is
-    // root.
-    if (!account_for(owner, allows_root)) owner.clear();
-    return as_user_of({.user = owner}, allows_root, path, read)();
-  };
-  post(*file, read_as_owner, done);
+  const auto read = [request](const auto& path) { return read_chunk(path, request, last_lines_in::both_files); };
+  post(*file, [=] { return read_as(accounts.of_file(*file), *file, read); }, done);
 }
 
-void file_reader::read_error_output(const descriptor::server_plan& plan, bool allows_root, std::uint64_t not_before,
-                                    const node_protocol::inspection_done& done) {
+void file_reader::read_error_output(const descriptor::server_plan& plan, const server_accounts& accounts,
+                                    std::uint64_t not_before, const node_protocol::inspection_done& done) {
   const auto file = file_of_server(plan, {.kind = file_kind::standard_error});
   if (!file) return done(fail(file.error()));
   const auto read = [not_before, journal = journal_path_of(plan)](const std::filesystem::path& path) {
@@ -140,7 +130,7 @@ void file_reader::read_error_output(const descriptor::server_plan& plan, bool al
     lines->text = without_times(lines->text);
     return lines;
   };
-  post(*file, as_user_of(plan, allows_root, *file, read), done);
+  post(*file, [=] { return read_as(accounts.of(plan), *file, read); }, done);
 }
 
 void file_reader::post(const std::filesystem::path& path, chunk_source read,

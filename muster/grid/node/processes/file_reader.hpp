@@ -5,6 +5,7 @@
 #include <string>
 
 #include "muster/grid/node/processes/job_queues.hpp"
+#include "muster/grid/node/processes/server_accounts.hpp"
 #include "muster/grid/node/protocol/inspection.hpp"
 
 namespace muster::os {
@@ -22,17 +23,16 @@ class file_reader {
   void read_own_file(const streams& own_streams, const node_protocol::file_read& request,
                      const node_protocol::inspection_done& done);
   /// If this process runs as root, it reads the file as the server's user. So neither a server descriptor nor a
-  /// symbolic link can expose a file that the server cannot read. `allows_root` is the value of the property
-  /// IceGrid.Node.AllowRunningServersAsRoot.
-  void read_server_file(const descriptor::server_plan& plan, bool allows_root, const node_protocol::file_read& request,
-                        const node_protocol::inspection_done& done);
+  /// symbolic link can expose a file that the server cannot read.
+  void read_server_file(const descriptor::server_plan& plan, const server_accounts& accounts,
+                        const node_protocol::file_read& request, const node_protocol::inspection_done& done);
   /// Reads an output file that a removed server has left behind, with the rights of the file's owner. If servers may
   /// not run as that owner, it reads as the default user.
-  void read_left_file(const descriptor::server_plan& plan, bool allows_root, const node_protocol::file_read& request,
-                      const node_protocol::inspection_done& done);
+  void read_left_file(const descriptor::server_plan& plan, const server_accounts& accounts,
+                      const node_protocol::file_read& request, const node_protocol::inspection_done& done);
   /// Reads the last lines of the server's combined output (`output_journal`), or else of its standard error. Reads as
   /// the server's user, like `read_server_file`.
-  void read_error_output(const descriptor::server_plan& plan, bool allows_root, std::uint64_t not_before,
+  void read_error_output(const descriptor::server_plan& plan, const server_accounts& accounts, std::uint64_t not_before,
                          const node_protocol::inspection_done& done);
   /// Waits for the reads in progress. Reads that are requested later get no answer.
   void stop() { jobs_.stop(); }

@@ -66,7 +66,7 @@ result<script_result> script_runner::run_to_end(const script_request& request) c
   const file_descriptor output{ends[0]};
   file_descriptor for_child{ends[1]};
   ::fcntl(output.get(), F_SETFL, O_NONBLOCK);
-  const auto user = account_for(request.user, tools_.allows_root);
+  const auto user = tools_.accounts.of({.user = request.user});
   if (!user) return fail(user.error());
 
   auto protection = tools_.reaper.protect_new_child();

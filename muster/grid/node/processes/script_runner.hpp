@@ -9,6 +9,7 @@
 
 #include "muster/base/instant.hpp"
 #include "muster/grid/node/processes/child_reaper.hpp"
+#include "muster/grid/node/processes/server_accounts.hpp"
 #include "muster/grid/node/processes/server_launcher.hpp"
 #include "muster/os/thread_group.hpp"
 
@@ -18,7 +19,7 @@ namespace muster::os {
 struct process_tools {
   const server_launcher& launcher;
   child_reaper& reaper;
-  bool allows_root{false};
+  const server_accounts& accounts;
 };
 
 struct script_request {

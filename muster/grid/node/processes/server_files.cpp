@@ -103,6 +103,9 @@ result<void> server_files::install(const descriptor::server_plan& plan, const st
   if (auto checked = check_names_in(plan); !checked) return checked;
   const auto server_dir = servers_.open_or_make_child(plan.id, owner);
   if (!server_dir) return fail(server_dir.error());
+  if (owner && owner->is_dynamic && ::fchmod(server_dir->fd(), directory::private_mode) != 0) {
+    return servers_.failure("change the mode of", plan.id);
+  }
   if (owner) {
     if (auto chowned = chown_tree(*server_dir, *owner); !chowned) return chowned;
   }

@@ -87,7 +87,7 @@ class server_host::parts {
   parts(node_directory node, const std::string& output, const options& settings, callbacks handlers)
       : node_{std::move(node)},
         output_dir_{output},
-        allows_root_{settings.allows_root},
+        accounts_{node_.path, settings.allows_root, /*is_agent=*/!settings.agent_url.empty()},
         handlers_{std::move(handlers)},
         launcher_{{output, settings.output_bytes_max, settings.copier_program, settings.environment_folder,
                    settings.agent_url}},
@@ -98,7 +98,7 @@ class server_host::parts {
   const std::filesystem::path& output_directory() const { return output_dir_; }
   const std::vector<grid_node::found_server>& found_servers() const { return found_servers_; }
   [[nodiscard]] const node_directory& files() const { return node_; }
-  [[nodiscard]] process_tools tools() { return {launcher_, processes_.reaper(), allows_root_}; }
+  [[nodiscard]] process_tools tools() { return {launcher_, processes_.reaper(), accounts_}; }
 
   [[nodiscard]] const start_records& starts() const { return starts_; }
   [[nodiscard]] usage_meter& meter() { return meter_; }
@@ -246,7 +246,7 @@ class server_host::parts {
     MUSTER_INVARIANT(action.plan->id == server, "an action carries the plan of its own server");
     // Install the server even if its account is unusable, because an operator may still create the account before the
     // server is started.
-    const auto user = account_for(action.plan->user, allows_root_);
+    const auto user = accounts_.of(*action.plan);
     auto installed = files_.install(*action.plan, user.value_or(std::nullopt));
     const auto traits = descriptor::read_program_traits(descriptor::properties_of(*action.plan));
     if (!installed || traits.uses_ice || !traits.wakes_by_name) return installed;
@@ -303,7 +303,7 @@ class server_host::parts {
   [[nodiscard]] result<void> run(const std::string& server, const grid_node::check_spawn& action) const {
     auto written = node_.check_writing();
     if (!written && (action.needs_room || written.error().code != errc::storage_full)) return written;
-    const auto user = account_for(action.plan->user, allows_root_);
+    const auto user = accounts_.of(*action.plan);
     if (!user) return fail(user.error());
     // A working directory inside the server's own directory cannot be checked yet: the installation creates that
     // directory, and sets its owner.
@@ -320,7 +320,7 @@ class server_host::parts {
     }
     if (auto checked = launcher_.check_open_file_limit(processes_.size()); !checked) return fail(checked.error());
     if (auto checked = check_fixed_port(plan); !checked) return fail(checked.error());
-    const auto user = account_for(plan.user, allows_root_);
+    const auto user = accounts_.of(plan);
     if (!user) return fail(user.error());
     if (auto prepared = files_.prepare_start(plan, *user); !prepared) return fail(prepared.error());
 
@@ -391,7 +391,7 @@ class server_host::parts {
 
   const node_directory node_;
   const std::filesystem::path output_dir_;
-  const bool allows_root_;
+  const server_accounts accounts_;
   const callbacks handlers_;
   const server_launcher launcher_;
   const process_records records_{node_.processes};

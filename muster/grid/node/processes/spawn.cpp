@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <sys/ioctl.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -68,6 +69,7 @@ class child_setup {
     if (::syscall(SYS_openat, AT_FDCWD, "/dev/null", O_RDONLY) != STDIN_FILENO) give_up(spawn_step::streams);
     ::setrlimit(RLIMIT_NOFILE, &request_.open_files);
     if (request_.user && !switch_user()) give_up(spawn_step::user);
+    if (request_.user && request_.user->is_dynamic) ::syscall(SYS_umask, S_IRWXG | S_IRWXO);
     const std::string& working_directory = request_.working_directory;
     if (!working_directory.empty() && ::syscall(SYS_chdir, working_directory.c_str()) != 0) {
       give_up(spawn_step::working_directory);
