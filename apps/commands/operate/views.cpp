@@ -20,7 +20,7 @@ colour colour_of(std::string_view state) {
   if (state == "active" || state == "up" || state == "passing") return colour::green;
   if (state == "inactive" || state == "idle") return colour::plain;
   const bool is_bad = state == "down" || state == "silent" || state == "missing" || state == "unknown" ||
-                      state == "activation-timed-out" || state.ends_with("failing");
+                      state == "activation-timed-out" || state.contains("failing");
   return is_bad ? colour::red : colour::yellow;
 }
 
@@ -98,8 +98,9 @@ std::string rollout_text(const json::value& rollout) {
 std::string left_out_text(const json::value& rollout) { return printable(cell_of(rollout, "left_out").text); }
 
 std::string state_text(const json::value& item) {
-  return fmt::format("{}{}{}", field(item, "state"), field(item, "enabled") == "false" ? ",disabled" : "",
-                     field(item, "failing") == "true" ? ",failing" : "");
+  return fmt::format("{}{}{}{}", field(item, "state"), field(item, "enabled") == "false" ? ",disabled" : "",
+                     field(item, "failing") == "true" ? ",failing" : "",
+                     field(item, "outdated") == "true" ? ",outdated" : "");
 }
 
 std::string list_view(std::string_view noun, const json::array& items) {
