@@ -303,7 +303,7 @@ class DeploymentTest(GridTest):
         runner = self.grid.add_agent("r", self.server, "--run-programs").start()
         self.addCleanup(runner.stop)
         self.agent.consul.register("early")
-        self.server.muster("app", "add", self.application("r"))
+        self.server.muster("app", "add", self.application("r"), "--wait", "--allow-down")
         program = self.program_id()
         for agent in self.both:
             agent.wait_health({"r/web-1": "passing"})

@@ -89,7 +89,7 @@ class OwnNetworkTest(test_agent.AgentTest):
         self.assertIn("IceGrid.Node.Data=/home/ann/.local/state/muster-agent/node\n", result.stdout)
 
     def test_no_check_may_call_a_link_local_or_public_address(self):
-        self.machine.start("--dev", "--Muster.Agent.Services.CheckNetworks=private,169.254.0.0/16")
+        self.machine.start("--server", "--Muster.Agent.Services.CheckNetworks=private,169.254.0.0/16")
         for host, cause in (("169.254.7.7", "link-local"), ("[fe80::7]", "link-local"),
                             ("[::ffff:169.254.7.7]", "link-local"), ("192.0.2.7", "CheckNetworks")):
             for check in ({"HTTP": f"http://{host}:81/"}, {"TCP": f"{host}:81"}, {"GRPC": f"{host}:81"}):
@@ -146,7 +146,7 @@ class TwoMachinesTest(test_agent.AgentTest):
         own_port = {"Name": "db", "Check": {"TCP": "127.0.0.1:8500", "Interval": "1s"}}
         self.assertEqual(second.call(first.host, "agent/service/register", own_port)[0], 403)
         self.assertEqual(second.run(MUSTER, "token", "list", "--agent", first.host).returncode, 1)
-        result = first.run(MUSTER, "app", "add", self.application("a"))
+        result = first.run(MUSTER, "app", "add", self.application("a"), "--wait", "--allow-down")
         self.assertEqual(result.returncode, 1, result.stdout)
         self.assertIn("--insecure", result.stderr)
 

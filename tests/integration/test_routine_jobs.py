@@ -37,8 +37,10 @@ class RegisteredServiceTest(BootstrappedGridTest):
         self.file.write_text(APPLICATION.format(name="web", node="n", pid=os.getpid()).replace('"web"/>', '"API"/>'))
         self.assertIn("hides registered", self.first_server.muster("app", "sync", self.file, "--rolling", status=1))
 
-    def test_a_plain_sync_and_its_dry_run_warn(self):
-        for options in (["--dry-run"], []):
+    def test_a_plain_sync_does_not_hide_the_registered_instances(self):
+        self.assertIn("--allow-down", self.first_server.muster("app", "sync", self.file, status=1))
+        self.assertEqual(self.first_server.health("api"), {"n/api": "passing"})
+        for options in (["--dry-run"], ["--wait", "--allow-down"]):
             self.assertRegex(self.first_server.muster("app", "sync", self.file, *options),
                              "warning: .*hides registered")
 
@@ -57,7 +59,7 @@ class RegisteredServiceTest(BootstrappedGridTest):
     def test_an_agent_hides_an_earlier_instance_with_a_deployed_id_as_the_replicas_do(self):
         self.agent.request("PUT", "/v1/agent/service/register", {"Name": "metrics", "ID": "later-1"})
         self.first_server.wait_health({"n/later-1": "passing"}, "metrics")
-        self.deploy("later")
+        self.deploy("later", options=("--allow-down",))
         for machine in (self.first_server, self.agent):
             machine.wait_health({}, "metrics")
         self.assertIn("later-1", self.first_server.muster("services", "describe", "metrics"))

@@ -278,11 +278,11 @@ void warn_of_down_nodes(const planned_change& change, const grid_connection& gri
   }
 }
 
-/// Warns if the change hides registered instances. The master rejects a rolling change instead, unless the operator
-/// has accepted that. IceGrid's registry lacks the route.
+/// Warns if the change hides registered instances. Except in a dry run, the master rejects such a change unless the
+/// operator has accepted that. IceGrid's registry lacks the route.
 void warn_of_hiding(const config::app_command_line& line, const planned_change& change, const grid_connection& grid,
                     report& out) {
-  if (!change.after || (line.rolls && !line.is_dry_run && !line.allows_down_nodes)) return;
+  if (!change.after || (!line.is_dry_run && !line.allows_down_nodes)) return;
   const catalog::change sync = catalog::sync_application{/*edit=*/{}, change.after->application};
   const auto checked = operate::call_route(std::bind_front(&grid_connection::call, &grid), "POST", {"changes", "check"},
                                            /*parameters=*/{}, bytes_to_base64(catalog::encode(sync)));

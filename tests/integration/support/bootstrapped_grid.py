@@ -35,11 +35,11 @@ class BootstrappedGridTest(unittest.TestCase):
         agent: AgentProcess = self.grid.add_agent(name, *words, "--tls", folder)
         return agent
 
-    def deploy(self, name: str, machine: AgentProcess | None = None) -> int:
+    def deploy(self, name: str, machine: AgentProcess | None = None, options: tuple[str, ...] = ()) -> int:
         """Returns the id of the program's process."""
         machine = machine or self.agent
         (self.folder / "app.xml").write_text(APPLICATION.format(name=name, node=machine.name, pid=os.getpid()))
-        self.first_server.muster("app", "add", self.folder / "app.xml", "--wait")
+        self.first_server.muster("app", "add", self.folder / "app.xml", "--wait", *options)
         machine.wait_health({f"{machine.name}/{name}-1": "passing"}, name)
         return int(self.first_server.api().get(f"/servers/{name}-1")["pid"])
 

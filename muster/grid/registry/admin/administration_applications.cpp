@@ -138,9 +138,14 @@ void administration::change_application(const requester& caller, const std::stri
     }
     const auto* added = std::get_if<catalog::add_application>(&change);
     if (added != nullptr && policy.rolling_delay) {
-      const auto checked = check_spares_kept_servers(state, *added->descriptor, policy.allows_down_nodes).and_then([&] {
-        return check_hides_nothing(state, *added->descriptor, policy.allows_down_nodes);
-      });
+      const auto checked = check_spares_kept_servers(state, *added->descriptor, policy.allows_down_nodes);
+      if (!checked) return fail(checked.error());
+    }
+    // IceGrid's own operations are not reviewed, and never refuse for this reason.
+    const auto* synced = std::get_if<catalog::sync_application>(&change);
+    if (policy.is_reviewed && (added != nullptr || synced != nullptr)) {
+      const auto& target = added != nullptr ? *added->descriptor : *synced->descriptor;
+      const auto checked = check_hides_nothing(state, target, policy.allows_down_nodes);
       if (!checked) return fail(checked.error());
     }
     if (policy.restarts != restarts::refused) return change;
