@@ -598,7 +598,8 @@ components:
        description: "Go on where an earlier answer has ended; for events, `recent` begins near the end"}
     delay:
       {name: delay, in: query, schema: {type: string},
-       description: "From withdrawal to stop, up to 24h; by default 5s for a drain, otherwise 1s"}
+       description: "From withdrawal to stop, up to 24h; by default 5s for a drain, the stored strategy for a sync or a
+         rollback, and otherwise 1s"}
     replica: {name: replica, in: query, schema: {type: string}, description: "By default, the one that answers"}
     stale: {name: stale, in: query, schema: {type: boolean}, description: Any replica may answer}
     saved: {name: saved, in: query, schema: {type: boolean}, description: The caller has stored the backup}

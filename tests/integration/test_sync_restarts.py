@@ -80,6 +80,16 @@ class SyncRestartTest(OperatorTest):
         self.assertEqual([len(one["steps"]) for one in api.get("/rollouts")], [0, 2])
         self.assertEqual(api.get("/applications/app")["strategy"]["delay"], "5ms")
 
+    def test_a_rolling_sync_does_not_drop_the_times_that_it_omits(self):
+        self.sync(self.file(), "--rolling", "--delay", "5ms", "--stable", "10ms")
+        api = Api(self.master)
+        strategy = api.get("/applications/app")["strategy"]
+        self.assertEqual((strategy["delay"], strategy["stable"]), ("5ms", "10ms"))
+        self.sync(self.file(a={"Colour": "blue"}), "--rolling")
+        self.assertEqual(api.get("/applications/app")["strategy"], strategy)
+        api.post("/applications/sync?rolling=true", Path(self.file(a={"Colour": "red"})).read_text())
+        self.assertEqual(api.get("/applications/app")["strategy"], strategy)
+
     def test_a_node_that_is_down_does_not_block_the_sync(self):
         away = '<node name="away"><server id="far" exe="true"/></node>'
         self.assertEqual(self.sync(self.file(away, a={"Colour": "blue"}, b={"Colour": "blue"})), ["a", "b"])

@@ -117,7 +117,7 @@ void add_change_options(verb_parser& verb, app_verb which, app_command_line& lin
   rolling->excludes("--no-restart", "--restart");
   verb.add_value("--delay", "TIME", line.delay,
                  "With --rolling: how long a server keeps running after it is withdrawn from discovery, up to 24h. "
-                 "Default: 1s.")
+                 "Default: the application's update strategy, which also replaces an omitted --stable.")
       ->check(check_delay)
       ->needs(rolling);
   verb.add_flag("--force", line.is_forced, "Cancel any rollout in progress, and update all servers at once.")

@@ -184,14 +184,27 @@ void report_if_unconfirmed(const grid_connection& grid, report& out) {
                                         operate::field(json::parse(answer->body, damage), "error")});
 }
 
+/// Takes the `--delay` and `--stable` that `line` omits from the application's stored update strategy.
+config::app_command_line with_stored_strategy(config::app_command_line line, const std::string& name,
+                                              const grid_connection& grid) {
+  const auto application = grid.call_route("GET", {"applications", name});
+  const auto* strategy = application ? application->as_object().if_contains("strategy") : nullptr;
+  if (strategy == nullptr) return line;
+  if (line.delay.empty()) line.delay = operate::field(*strategy, "delay");
+  const auto stable_time = operate::field(*strategy, "stable");
+  if (line.stable_time.empty() && stable_time != "0s") line.stable_time = stable_time;
+  return line;
+}
+
 /// The id of a running rollout that makes exactly this change, or an empty string.
 std::string find_same_rollout(const config::app_command_line& line, const valid_file& file,
                               const grid_connection& grid) {
   const auto application = grid.call_route("GET", {"applications", file.application->name});
   const auto target = application ? operate::rollout_target_of(*application) : std::nullopt;
+  const auto timed = with_stored_strategy(line, file.application->name, grid);
   catalog::update_strategy wanted;
-  wanted.delay = parse_duration(line.delay).value_or(wanted.delay);
-  wanted.stable_time = parse_duration(line.stable_time).value_or(wanted.stable_time);
+  wanted.delay = parse_duration(timed.delay).value_or(wanted.delay);
+  wanted.stable_time = parse_duration(timed.stable_time).value_or(wanted.stable_time);
   if (!target || !target->has_timing_of(wanted)) return {};
   return target->descriptor.as_object() == api::application_json(*file.application, file.expanded) ? target->id : "";
 }
@@ -214,7 +227,8 @@ result<void> send_change(const config::app_command_line& line, const planned_cha
   const auto& grid = **access.connect();
   if (may_roll(line, change)) {
     const auto id = operate::new_rollout_id(grid.call_route("GET", {"replicas"}));  // empty at IceGrid's registry
-    if (line.rolls || !id.empty()) return send_rolling_change(line, change, id, access);
+    if (line.rolls) return send_rolling_change(with_stored_strategy(line, change.name, grid), change, id, access);
+    if (!id.empty()) return send_rolling_change(line, change, id, access);
   }
   const auto send = [&] { return grid.send(to_catalog_change(change), line, /*rollout_id=*/{}); };
   auto outcome = line.waits || line.rolls ? with_progress(grid, change.name, send) : send();

@@ -4,6 +4,7 @@
 #include "muster/base/duration_text.hpp"
 #include "muster/grid/catalog/apply.hpp"
 #include "muster/grid/catalog/descriptor/application_part.hpp"
+#include "muster/grid/catalog/descriptor/copies.hpp"
 #include "muster/grid/catalog/descriptor/difference.hpp"
 #include "muster/grid/catalog/rollback.hpp"
 #include "muster/grid/catalog/versions.hpp"
@@ -149,6 +150,11 @@ result<registry::update_policy> rolling_policy_of(const call& asked) {
   return common_policy_of(asked, /*waits=*/true, /*rolls=*/true);
 }
 
+void use_omitted_times(const call& asked, const catalog::update_strategy& stored, registry::update_policy& policy) {
+  if (!asked.target.parameters.contains("delay")) policy.rolling_delay = stored.delay;
+  if (!asked.target.parameters.contains("stable")) policy.stable_time = stored.stable_time;
+}
+
 result<const catalog::application*> application_of(const call& asked) {
   if (const auto* application = asked.state->view.state.find_application(asked.name)) return application;
   return fail(errc::not_found, "there is no application '{}'", asked.name);
@@ -232,6 +238,10 @@ void sync_application(const call& asked) {
   const auto answer = [asked, summary = summarise_sync(*valid)](const registry::admin_result<void>& outcome) {
     outcome ? asked.answer(summary) : asked.refuse(outcome.error().cause);
   };
+  // `muster run` decides itself which of its program's stored times apply.
+  if (valid->stored != nullptr && policy->rolling_delay && !descriptor::has_copies(*valid->wanted)) {
+    use_omitted_times(asked, catalog::strategy_of(*valid->stored), *policy);
+  }
   auto& administration = *asked.replica.administration;
   if (valid->stored != nullptr) return administration.sync_application(asked.caller, *valid->wanted, *policy, answer);
   policy->restarts = registry::restarts::avoided;

@@ -92,6 +92,8 @@ void remove_application(const call& asked);
 [[nodiscard]] result<registry::update_policy> policy_of(const call& asked);
 /// Reads the update policy from the query parameters of a request that is always rolling: a rollback or a restart.
 [[nodiscard]] result<registry::update_policy> rolling_policy_of(const call& asked);
+/// Takes the `delay` and `stable` that the request omits from the application's stored strategy.
+void use_omitted_times(const call& asked, const catalog::update_strategy& stored, registry::update_policy& policy);
 /// The application that the route names. Never null.
 [[nodiscard]] result<const catalog::application*> application_of(const call& asked);
 /// Lists the servers that the change adds, removes, changes or restarts. `before` is null for a new application.

@@ -96,9 +96,7 @@ void roll_back(const call& asked) {
   const auto harmless = check_no_data_lost(lost_data(planned->stored, planned->wanted, planned->expanded), "--force");
   if (!harmless && !*is_forced) return asked.refuse(harmless.error());
   // Keep the application's stored update strategy, because the request's parameters apply only to this rollback.
-  const auto& strategy = policy->strategy.emplace(catalog::strategy_of(*planned->stored));
-  if (!asked.target.parameters.contains("delay")) policy->rolling_delay = strategy.delay;
-  if (!asked.target.parameters.contains("stable")) policy->stable_time = strategy.stable_time;
+  use_omitted_times(asked, policy->strategy.emplace(catalog::strategy_of(*planned->stored)), *policy);
   policy->rollout_kind = catalog::rollout_kind::rollback;
   if (!policy->expected_tag) policy->expected_tag = registry::tag_of(planned->stored);
   asked.replica.administration->sync_application(

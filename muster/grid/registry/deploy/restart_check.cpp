@@ -58,8 +58,9 @@ update_policy with_staggered_restarts(const published_state& state, const IceGri
   const auto after = descriptor::expand_application(target);
   const auto ids = servers_to_restart(state, descriptor::difference_of(*stored->owned, after));
   if (!has_running_peers(state, *stored->owned, ids)) return policy;
-  policy.rolling_delay = catalog::update_strategy{}.delay;
   if (!policy.strategy) policy.strategy = catalog::strategy_of(*stored);  // such a sync does not change the strategy
+  policy.rolling_delay = policy.strategy->delay;
+  if (policy.stable_time == duration{}) policy.stable_time = policy.strategy->stable_time;
   // Like any other sync, this one does not wait for a node that is down. But the same option would also skip a node
   // whose disk fails, and whose servers would then keep running as they are.
   policy.allows_down_nodes |=
