@@ -108,7 +108,7 @@ class RecoveryOptionTest(unittest.TestCase):
         self.slave.stop()
         add(self.master, "new")
         self.master.stop()
-        self.slave.start()
+        self.slave.start(wait=False).wait_accepting()
         self.restart("--initdb-from-replica", "slave1")
         self.assertEqual(object_names(self.master), {"old", "new"})
         self.assertIn(IGNORED, self.master.log())
