@@ -237,7 +237,7 @@ class RegistrationTest(LocatorTest):
     def assert_refused(self, operation, *arguments):
         with self.assertRaises(Ice.UnknownException) as raised:
             operation(*arguments)
-        self.assertIn("under TLS", raised.exception.unknown)
+        self.assertRegex(raised.exception.unknown, "under TLS|only the processes of server")
 
     def test_a_foreign_process_cannot_change_what_a_deployed_server_registers(self):
         self.deploy(member("running"), member("idle"), a=[member("far")], groups=[group()])

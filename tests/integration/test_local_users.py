@@ -8,8 +8,10 @@ from pathlib import Path
 
 from support.commands import run
 from support.grid import MUSTER, wait_until
+from support.nodes import BINARIES
 from support.privileges import needs_users
 from support.run_test import PLAIN, RunTest, ask
+from test_local_locator import printed_locator
 
 SECRET = "made-up-password"
 REFUSAL = "must run as root or as the server's user, or have an administrator's token in MUSTER_TOKEN"
@@ -83,6 +85,27 @@ class JoiningTest(RunTest):
     def test_with_insecure_any_user_may_still_join(self):
         self.agent = self.grid.add_server("a", "--insecure").start()
         self.start_as(4000, self.grid.add_agent("n", self.agent)).wait_joined()
+
+
+class RegistrationTest(RunTest):
+    def unregister(self, locator, prefix=()):
+        script = ("import sys, Ice\n"
+                  "with Ice.initialize([f'--Ice.Default.Locator={sys.argv[1]}']) as client:\n"
+                  "    client.getDefaultLocator().getRegistry().setAdapterDirectProxy('hello', None)")
+        return run(*prefix, "/usr/bin/python3", "-c", script, locator)
+
+    @needs_users
+    def test_another_user_cannot_unregister_a_deployed_adapter(self):
+        self.start_server()
+        program = shutil.copy(Path(BINARIES, "test_server"), self.folder)
+        self.deploy(f"""<server id="ice-1" exe="{program}" activation="always">
+          <adapter name="Hello" id="hello" endpoints="tcp -h 127.0.0.1"/></server>""")
+        at_agent = printed_locator(self.agent)
+        at_replica = f"{at_agent.split(':')[0]}:tcp -h 127.0.0.1 -p {self.agent.client_port}"
+        for locator in (at_agent, at_replica):
+            self.assertIn("only the processes of server 'ice-1'", self.unregister(locator, as_user(4000)).stderr)
+        self.assertEqual(list(self.agent.health("hello").values()), ["passing"])
+        self.assertEqual(self.unregister(at_agent).returncode, 0)
 
 
 class OwnUserTest(RunTest):

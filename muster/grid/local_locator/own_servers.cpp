@@ -7,7 +7,7 @@
 #include "muster/grid/locator/replies.hpp"
 #include "muster/grid/locator/requests.hpp"
 #include "muster/grid/node/advertised_endpoints.hpp"
-#include "muster/grid/node/processes/listening_process.hpp"
+#include "muster/grid/node/processes/account.hpp"
 #include "muster/grid/node/processes/process_list.hpp"
 
 namespace muster::local_locator {
@@ -129,8 +129,9 @@ void own_servers::take_registration(const call_pointer& call, const std::functio
 void own_servers::find_owner(const call_pointer& call, const registration& wanted,
                              const std::function<void()>& otherwise) {
   const auto decide = [=, this](const std::optional<grid_node::own_server>& owner) {
-    if (owner) return checks_callers_ ? check_caller(call, wanted, *owner) : carry_out(call, wanted, owner->status.id);
-    if (!checks_callers_) return otherwise();
+    if (owner && needs_no_check(call)) return carry_out(call, wanted, owner->status.id);
+    if (owner) return check_caller(call, wanted, *owner);
+    if (!uses_tls_) return otherwise();
     refuse(call, wanted,
            fmt::format("no server of this node has '{}' as its id or adapter id; under TLS, a program that was not "
                        "deployed needs a certificate, and must register at the replicas' locator",
@@ -147,6 +148,20 @@ void own_servers::find_owner(const call_pointer& call, const registration& wante
   });
 }
 
+os::local_connection own_servers::connection_of(const call_pointer& call) const {
+  const auto address = call->caller->endpoint.address();
+  return {(address.is_v4() ? make_address_v6(boost::asio::ip::v4_mapped, address.to_v4()) : address.to_v6()).to_bytes(),
+          call->caller->endpoint.port(), port_, address_.octets};
+}
+
+bool own_servers::needs_no_check(const call_pointer& call) const {
+  if (uses_tls_) return false;
+  // Beyond loopback, the callers may be in containers, whose sockets the node cannot see.
+  if (!boost::asio::ip::make_address(to_text(address_)).is_loopback()) return true;
+  const auto user = os::owner_of(connection_of(call));
+  return user == uid_t{0} || user == os::own_user_id();
+}
+
 void own_servers::check_caller(const call_pointer& call, const registration& wanted,
                                const grid_node::own_server& owner) {
   using node_protocol::server_state;
@@ -155,7 +170,7 @@ void own_servers::check_caller(const call_pointer& call, const registration& wan
     if (relation == caller_relation::own) return carry_out(call, wanted, server);
     if (relation == caller_relation::foreign || !should_run) {
       return refuse(call, wanted,
-                    fmt::format("under TLS, only the processes of server '{}' may register '{}', and the node does not "
+                    fmt::format("only the processes of server '{}' may register '{}', and the node does not "
                                 "recognize the caller as one of them",
                                 server, wanted.id));
     }
@@ -182,10 +197,7 @@ void own_servers::continue_checks() {
   }
   if (checks_.empty()) return;
   const auto caller = checks_.front().call->caller;
-  const auto address = caller->endpoint.address();
-  const os::local_connection connection{
-      (address.is_v4() ? make_address_v6(boost::asio::ip::v4_mapped, address.to_v4()) : address.to_v6()).to_bytes(),
-      caller->endpoint.port(), port_};
+  const auto connection = connection_of(checks_.front().call);
   slow_work_.post([=, this, pid = checks_.front().pid] {
     inbox_->post([=, this, relation = relation_of(connection, pid)] {
       caller->relations.emplace(pid, relation);

@@ -5,9 +5,11 @@
 #include <memory>
 #include <optional>
 #include "muster/base/event.hpp"
+#include "muster/config/ip_network.hpp"
 #include "muster/grid/daemon/http/loop_inbox.hpp"
 #include "muster/grid/local_locator/ice_port.hpp"
 #include "muster/grid/local_locator/node_access.hpp"
+#include "muster/grid/node/processes/listening_process.hpp"
 #include "muster/os/strand.hpp"
 
 namespace muster::local_locator {
@@ -24,11 +26,13 @@ class own_servers {
     with_activation,
   };
 
-  /// With `checks_callers`, only a server's own processes may register its adapters. That check runs on `slow_work`.
-  own_servers(node_access node, bool checks_callers, std::uint16_t port, std::shared_ptr<os::loop_inbox> inbox,
-              os::strand& slow_work, event_log& log)
+  /// Only a server's own processes may register its adapters. That check runs on `slow_work`. Unless `uses_tls` is set,
+  /// root and the node's user pass it too, and so does everybody if the port is not on loopback.
+  own_servers(node_access node, bool uses_tls, const std::string& host, std::uint16_t port,
+              std::shared_ptr<os::loop_inbox> inbox, os::strand& slow_work, event_log& log)
       : node_{std::move(node)},
-        checks_callers_{checks_callers},
+        uses_tls_{uses_tls},
+        address_{config::parse_ip_address(host).value_or(config::ip_address{})},
         port_{port},
         inbox_{std::move(inbox)},
         slow_work_{slow_work},
@@ -53,6 +57,8 @@ class own_servers {
 
   void find(const std::string& adapter_or_group, std::function<void(std::vector<grid_node::own_server>)> done);
   void find_owner(const call_pointer& call, const registration& wanted, const std::function<void()>& otherwise);
+  [[nodiscard]] os::local_connection connection_of(const call_pointer& call) const;
+  [[nodiscard]] bool needs_no_check(const call_pointer& call) const;
   void check_caller(const call_pointer& call, const registration& wanted, const grid_node::own_server& owner);
   void continue_checks();
   void carry_out(const call_pointer& call, const registration& wanted, const std::string& server);
@@ -60,7 +66,8 @@ class own_servers {
               const std::optional<ice_answer>& exception = {});
 
   const node_access node_;
-  const bool checks_callers_;
+  const bool uses_tls_;
+  const config::ip_address address_;
   const std::uint16_t port_;
   const std::shared_ptr<os::loop_inbox> inbox_;
   os::strand& slow_work_;

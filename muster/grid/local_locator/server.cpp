@@ -70,7 +70,8 @@ class threaded_server final : public server {
 
   void start(const Ice::CommunicatorPtr& communicator, ports dependencies) override {
     own_proxy_ = ice::to_encoded(communicator->stringToProxy(proxy_)->ice_secure(false));
-    servers_.emplace(std::move(dependencies.node), options_.checks_callers, port_number_, inbox_, slow_work_, log_);
+    servers_.emplace(std::move(dependencies.node), options_.checks_callers, options_.wanted.host, port_number_, inbox_,
+                     slow_work_, log_);
     replicas_.emplace(
         context_, inbox_,
         replica_pool::ports{std::move(dependencies.replicas), std::bind_front(&threaded_server::take_answer, this),

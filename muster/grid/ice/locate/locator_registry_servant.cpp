@@ -1,6 +1,7 @@
 #include "muster/grid/ice/locate/locator_registry_servant.hpp"
 
 #include "muster/grid/ice/locate/registration_exceptions.hpp"
+#include "muster/grid/ice/trust/local_peers.hpp"
 #include "muster/grid/ice/trust/peer.hpp"
 #include "muster/grid/locator/requests.hpp"
 #include "muster/ice/base/remote_address.hpp"
@@ -55,9 +56,10 @@ void locator_registry_servant::set_adapter(const locator::request<locator::adapt
 }
 
 std::optional<registry::registrant> locator_registry_servant::caller_of(const Ice::Current& current) const {
-  if (!requires_roles_) return std::nullopt;
+  const bool is_other_user = is_from_other_user(current);
+  if (!requires_roles_ && !is_other_user) return std::nullopt;
   auto peer = peer_of(current.con);
-  return registry::registrant{std::move(peer.certificate.name), std::move(peer.address)};
+  return registry::registrant{std::move(peer.certificate.name), std::move(peer.address), is_other_user};
 }
 
 registry::registration_done locator_registry_servant::with_logging(const registry::adapter_registration& registration,

@@ -57,6 +57,11 @@ bool requires_own_user(const Ice::Communicator& communicator) {
   return communicator.getProperties()->getPropertyAsInt("Muster.Peers.RequireOwnUser") > 0;
 }
 
+bool is_from_other_user(const Ice::Current& request) {
+  return request.con && requires_own_user(*request.adapter->getCommunicator()) &&
+         !local_peer_of(request.con).is_trusted();
+}
+
 result<void> check_caller(const Ice::Current& request, const catalog::token_map& tokens, event_log& log) {
   if (!requires_own_user(*request.adapter->getCommunicator())) return {};
   const auto peer = local_peer_of(request.con);

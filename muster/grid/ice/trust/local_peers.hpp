@@ -15,6 +15,9 @@ namespace muster::ice {
 
 [[nodiscard]] bool requires_own_user(const Ice::Communicator& communicator);
 
+/// Whether this request comes from neither root nor this process's user, in a grid that checks its peers' users.
+[[nodiscard]] bool is_from_other_user(const Ice::Current& request);
+
 /// Checks the peer that has sent this request, unless this process has opened the connection. Another user's peer
 /// needs an administrator's token in the request's context. Logs a refusal.
 [[nodiscard]] result<void> check_caller(const Ice::Current& request, const catalog::token_map& tokens, event_log& log);

@@ -48,10 +48,15 @@ registration_outcome may_speak_for(const registrant& caller, const descriptor::s
                                    const trust::machine_table& machines) {
   if (caller.name == server.node) return {};
   const auto host = config::without_port(caller.address);
-  const bool is_on_node = !host.empty() && host == machines.get(server.node).node_host;
+  const bool is_on_node = !caller.is_other_user && !host.empty() && host == machines.get(server.node).node_host;
   if (!is_machine(caller, machines) &&
       (caller.name == server.id || is_on_node || may_be_container(host, server, adapter, state))) {
     return {};
+  }
+  if (caller.is_other_user) {
+    return std::unexpected<registration_refusal>{
+        {registration_failure::unavailable,
+         fmt::format("only the processes of server '{}' may change its registration, through their agent", server.id)}};
   }
   return std::unexpected<registration_refusal>{
       {registration_failure::unavailable,

@@ -6,7 +6,8 @@
 #include "muster/grid/registry/state/registration.hpp"
 #include "muster/grid/trust/machine_table.hpp"
 
-/// Decides who may change a deployed server's registration if certificates have roles; see docs/reference/access.md.
+/// Decides who may change a deployed server's registration if certificates have roles, or if the caller is another
+/// local user; see docs/reference/access.md.
 namespace muster::registry {
 
 /// Whether the caller's certificate is that of a machine of the grid.

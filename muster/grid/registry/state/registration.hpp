@@ -15,6 +15,7 @@ namespace muster::registry {
 struct registrant {
   std::string name;  ///< the name in the sender's certificate; empty without one
   std::string address;
+  bool is_other_user{false};  ///< it is a local user whom a grid without TLS does not trust
 };
 
 /// A server's request to register one of its adapters, through `Ice::LocatorRegistry`. A null proxy removes the
@@ -24,14 +25,14 @@ struct adapter_registration {
   std::string replica_group_id;  ///< empty if the adapter is in no group
   catalog::encoded_proxy proxy;
   std::string address{};               ///< the network address of the server, or of the slave that forwards the request
-  std::optional<registrant> caller{};  ///< set only if the grid's certificates have roles
+  std::optional<registrant> caller{};  ///< set if the grid's certificates have roles, or for another user
 };
 
 /// A server's request to register its `Ice::Process` object: `Ice::LocatorRegistry::setServerProcessProxy`.
 struct process_registration {
   std::string server_id;
   catalog::encoded_proxy process;
-  std::optional<registrant> caller{};  ///< set only if the grid's certificates have roles
+  std::optional<registrant> caller{};  ///< set if the grid's certificates have roles, or for another user
 };
 
 /// Why a registration failed. The server receives the exception named beside the value, or `Ice::UnknownException`
