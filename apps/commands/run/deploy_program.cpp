@@ -177,8 +177,9 @@ result<void> report_copies(const config::deploy_program& command, const starting
                            deployment_report& report) {
   const auto& wanted = start.wanted;
   if (wanted.copies.empty()) {
-    report.say("{0}: 0 of 0 passing\nTo start it again: muster run {0} --copies {1}{2}\n", wanted.name,
-               std::max<std::size_t>(wanted.former_nodes.size(), 1), grid_options_text(command.properties));
+    report.say(
+        "{0}: 0 of 0 passing\nTo start new copies, with empty data directories: muster run {0} --copies {1}{2}\n",
+        wanted.name, std::max<std::size_t>(wanted.former_nodes.size(), 1), grid_options_text(command.properties));
     return {};
   }
   result<copies_tally> tally;

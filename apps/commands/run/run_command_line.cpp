@@ -30,7 +30,7 @@ constexpr const char* run_examples = R"({program} web --copies 3 --check /health
 # Start on demand, at the first DNS query:
 {program} reports --on-demand -- ./reports --port '{port}'
 
-# Stop all copies but keep the service deployed, or remove it:
+# Remove all copies and their data but keep the settings, or remove it all:
 {program} web --copies 0
 muster remove web)";
 
