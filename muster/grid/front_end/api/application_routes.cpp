@@ -6,6 +6,7 @@
 #include "muster/grid/catalog/descriptor/application_part.hpp"
 #include "muster/grid/catalog/descriptor/copies.hpp"
 #include "muster/grid/catalog/descriptor/difference.hpp"
+#include "muster/grid/catalog/descriptor/program_traits.hpp"
 #include "muster/grid/catalog/rollback.hpp"
 #include "muster/grid/catalog/versions.hpp"
 #include "muster/grid/front_end/api/application_body.hpp"
@@ -25,6 +26,25 @@ struct valid_application {
   std::vector<std::string> unknown_targets;
 };
 
+/// The environment of a program of `muster run`, or null for any other application.
+std::vector<std::string>* variables_of_program(const IceGrid::ApplicationDescriptor& application) {
+  if (!descriptor::has_copies(application) || application.serverTemplates.size() != 1) return nullptr;
+  const auto& program = application.serverTemplates.begin()->second.descriptor;
+  auto* const server = dynamic_cast<IceGrid::ServerDescriptor*>(program.get());
+  return server != nullptr ? &server->envs : nullptr;
+}
+
+/// A program never loses its own user id by omission. The `muster run` of 0.9.0 would omit the variable for it.
+void keep_own_user(const IceGrid::ApplicationDescriptor& stored, IceGrid::ApplicationDescriptor& wanted) {
+  const auto* before = variables_of_program(stored);
+  auto* after = variables_of_program(wanted);
+  if (before == nullptr || after == nullptr || std::ranges::contains(*after, descriptor::own_user_variable)) return;
+  const auto found = std::ranges::find(*before, descriptor::own_user_variable);
+  if (found == before->end()) return;
+  const bool follows_port = descriptor::needs_free_port(wanted) && !after->empty();
+  after->insert(after->begin() + (follows_port ? 1 : 0), *found);
+}
+
 result<valid_application> read_valid_application(const call& asked) {
   const auto default_templates = [&]() -> result<IceGrid::ApplicationDescriptor> {
     return asked.replica.administration->default_templates().transform_error(
@@ -32,6 +52,8 @@ result<valid_application> read_valid_application(const call& asked) {
   };
   auto loaded = read_application_body(asked.body, {.default_templates = default_templates});
   if (!loaded) return fail(loaded.error());
+  const auto* stored = asked.state->view.state.find_application(loaded->descriptor.name);
+  if (stored != nullptr) keep_own_user(stored->info->descriptor, loaded->descriptor);
   auto expanded = descriptor::expand_application(loaded->descriptor);
   if (!expanded.problems.empty()) {
     const auto parts = descriptor::parts_with_problems(loaded->descriptor);
@@ -47,7 +69,6 @@ result<valid_application> read_valid_application(const call& asked) {
     warnings.push_back(fmt::format("the registry has not seen a node '{}'; its servers run once it connects", node));
   }
   if (const auto hidden = registry::describe_hiding(*asked.state, expanded)) warnings.push_back(*hidden);
-  const auto* stored = asked.state->view.state.find_application(loaded->descriptor.name);
   return valid_application{std::make_shared<const IceGrid::ApplicationDescriptor>(std::move(loaded->descriptor)),
                            std::move(expanded), std::move(warnings), stored, std::move(loaded->unknown_targets)};
 }
