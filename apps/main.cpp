@@ -12,6 +12,7 @@
 
 #include "apps/common/trusted_certificates.hpp"
 #include "apps/subcommands.hpp"
+#include "muster/base/refused.hpp"
 #include "muster/grid/node/processes/output_copier.hpp"
 
 namespace muster::apps {
@@ -87,6 +88,8 @@ int main(int argc, char** argv) {
   } catch (const std::system_error& exception) {
     // fmt::print throws this if it cannot write.
     muster::apps::print_error(program, exception.what());
+  } catch (const muster::refused& failure) {
+    muster::apps::print_error(program, failure.what());
   }
   return 1;
 }

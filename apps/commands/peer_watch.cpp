@@ -80,10 +80,10 @@ void peer_watch::keep_probing(const probe& ask) {
   next_probe_at_ = os::now() + peer_probe_interval;
   set_peer_works(false);
   // The timeout grows with the silence, so that a slow peer passes in the end, and a lost probe is soon replaced.
-  probe_ = std::async(std::launch::async,
-                      [ask, timeout = std::max(timeouts_.failover(), silent_time()), end = end_.get_token()] {
-                        if (ask(timeout, end)) set_peer_works(true);
-                      });
+  probe_ =
+      os::start_call("probe", [ask, timeout = std::max(timeouts_.failover(), silent_time()), end = end_.get_token()] {
+        if (ask(timeout, end)) set_peer_works(true);
+      });
 }
 
 error peer_watch::silence() const {

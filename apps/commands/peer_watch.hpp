@@ -13,6 +13,7 @@
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
 #include "muster/grid/daemon/settings/common_settings.hpp"
+#include "muster/os/thread_start.hpp"
 
 namespace muster::apps {
 
@@ -61,7 +62,7 @@ class peer_watch {
                                                                   const Call& call) {
     if (has_given_up_) return fail(silence());
     const std::stop_source interruption;
-    auto pending = std::async(std::launch::async, call, interruption.get_token());
+    auto pending = os::start_call("request", std::bind_front(call, interruption.get_token()));
     const auto is_answered = [&](duration time) { return pending.wait_for(time) == std::future_status::ready; };
     if (watch(kind, ask, is_answered)) return pending.get();
     interruption.request_stop();
@@ -80,7 +81,7 @@ class peer_watch {
   std::stop_source end_;
   std::mutex mutex_;  ///< guards the members below
   instant next_probe_at_;
-  std::future<void> probe_;
+  os::pending_call<void> probe_;
 };
 
 /// If the outcome of a change is unknown, adds how to find it out. `resource` is the first segment of the change's

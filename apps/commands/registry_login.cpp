@@ -8,6 +8,7 @@
 #include "muster/grid/ice/locate/locator_failure.hpp"
 #include "muster/ice/base/client_communicator.hpp"
 #include "muster/os/clock.hpp"
+#include "muster/os/thread_start.hpp"
 
 namespace muster::apps {
 namespace {
@@ -70,7 +71,7 @@ result<ice::admin_client> registry_login::log_in() {
   if (const auto made = communicator_ ? result<void>{} : make_communicator(); !made) return fail(made.error());
   const auto& timeouts = address()->timeouts;
   set_peer_works(false);
-  auto pending = std::async(std::launch::async, [&] {
+  auto pending = os::start_call("login", [&] {
     return ice::admin_client::log_in(communicator_.communicator(), purpose_, ice::admin_client::location::remote,
                                      error_without_login(*address()),
                                      {timeouts.failover(), timeouts.deadline() - os::now()});

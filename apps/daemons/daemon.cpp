@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <csignal>
+#include <cstdlib>
 #include <utility>
 
 #include "apps/subcommands.hpp"
@@ -17,6 +18,7 @@
 #include "muster/os/clock.hpp"
 #include "muster/os/name_resolver.hpp"
 #include "muster/os/signals.hpp"
+#include "muster/os/thread_start.hpp"
 
 namespace muster::apps {
 namespace {
@@ -98,6 +100,13 @@ int serve(const daemon_description& description, const os::own_program& program,
   std::atomic<bool> is_ready{false};
   std::atomic<bool> wants_reload{false};
   std::atomic<bool> wants_stop{false};
+  // Only the start creates threads from this one. As after a crash, the next process adopts the running programs.
+  os::on_thread_refused = [&](const error& cause) {
+    if (description.log.target != config::log_target::standard_error) {
+      log.write(event{severity::error, "start_failed"}.with("message", cause.message));
+    }
+    std::_Exit(fail_start(description.program, cause));
+  };
   auto listener = os::signal_listener::start({SIGINT, SIGTERM, SIGHUP, SIGUSR2}, [&](int signal) {
     if (signal == SIGHUP && survives_hangup) return process_lifetime.hang_up();
     const auto fit = signal == SIGUSR2 ? examine_successor(description, program, process_lifetime) : result<void>{};

@@ -23,9 +23,7 @@ class threaded_port final : public port {
       : wait_max_{settings.timeout * std::ssize(clients)},
         failover_{settings, lease, std::move(clients)},
         backoff_{lease, os::entropy_seed()} {
-    const os::scoped_signal_block no_signals;
-    thread_ = std::thread{[this] { work(); }};
-    os::set_name(thread_, "arbiter");
+    thread_ = os::start_thread("arbiter", [this] { work(); });
   }
 
   ~threaded_port() override {
@@ -119,8 +117,12 @@ result<std::unique_ptr<port>> connect(const options& settings, any_duration leas
     clients.push_back(*std::move(client));
   }
   constexpr duration lease_max = std::chrono::years{10};  // a longer lease would overflow the clock
-  return std::make_unique<threaded_port>(*complete, std::clamp<duration>(lease, duration::zero(), lease_max),
-                                         std::move(clients));
+  try {
+    return std::make_unique<threaded_port>(*complete, std::clamp<duration>(lease, duration::zero(), lease_max),
+                                           std::move(clients));
+  } catch (const refused& failure) {
+    return fail(failure.cause());
+  }
 }
 
 std::vector<std::string> endpoints_of(const options& settings) {

@@ -14,6 +14,7 @@
 #include "muster/base/base64.hpp"
 #include "muster/base/json_output.hpp"
 #include "muster/os/clock.hpp"
+#include "muster/os/thread_start.hpp"
 
 namespace muster::arbiter {
 namespace {
@@ -153,13 +154,13 @@ class etcd_back_end final : public back_end {
     if (!password) return fail(password.error());
     const auto outgoing = make_request("/v3/auth/authenticate", {{"name", settings_.user}, {"password", *password}});
     try {
-      login_ = std::async(std::launch::async, [&client = client_, outgoing, timeout = policy_.login_timeout()] {
+      login_ = os::start_call("etcd login", [&client = client_, outgoing, timeout = policy_.login_timeout()] {
         const instant sent_at = os::now();
         auto incoming = client.send(outgoing, sent_at + timeout);
         return login_outcome{std::move(incoming), os::now() - sent_at};
       });
-    } catch (const std::system_error& failure) {
-      return fail(errc::unavailable, "cannot start a thread to log in to etcd: {}", failure.what());
+    } catch (const refused& failure) {
+      return fail(errc::unavailable, "{}", failure.what());
     }
     return {};
   }
@@ -196,7 +197,7 @@ class etcd_back_end final : public back_end {
   std::optional<std::string> token_;  ///< null until a login; empty while etcd has no authentication
   duration retry_after_{};
   /// The pending login. While this future is valid, there is no token, and only the login's thread uses `client_`.
-  std::future<login_outcome> login_;
+  os::pending_call<login_outcome> login_;
 };
 
 }  // namespace

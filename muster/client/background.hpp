@@ -4,38 +4,19 @@
 
 #include <algorithm>
 #include <chrono>
-#include <functional>
 #include <memory>
-#include <stop_token>
-#include <string_view>
-#include <system_error>
-#include <thread>
 #include <utility>
 
 #include "muster/base/instant.hpp"
 #include "muster/base/prng.hpp"
-#include "muster/base/refused.hpp"
 #include "muster/base/result.hpp"
 #include "muster/os/entropy.hpp"
-#include "muster/os/thread_start.hpp"
 
 /// Code shared by the background threads of registrations and watches.
 namespace muster::client {
 
 /// The timeout for a request to the agent, other than a blocking query.
 inline constexpr duration answer_timeout = std::chrono::seconds{3};
-
-/// Starts a thread with signals blocked. Throws `refused` if the process has reached its thread limit.
-[[nodiscard]] inline std::jthread start_thread(std::string_view name, std::function<void(std::stop_token)> work) {
-  const os::scoped_signal_block no_signals;
-  try {
-    std::jthread out{std::move(work)};
-    os::set_name(out.native_handle(), name);
-    return out;
-  } catch (const std::system_error& failure) {
-    throw refused{{errc::limit_exceeded, fmt::format("cannot start a thread: {}", failure.what())}};
-  }
-}
 
 /// Caps a timeout, so that adding it to the current time cannot overflow.
 [[nodiscard]] inline duration bounded(duration timeout) { return std::min<duration>(timeout, std::chrono::years{10}); }

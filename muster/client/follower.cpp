@@ -8,6 +8,7 @@
 #include "muster/base/url.hpp"
 #include "muster/client/consul_json.hpp"
 #include "muster/os/clock.hpp"
+#include "muster/os/thread_start.hpp"
 
 namespace muster::client {
 
@@ -191,7 +192,8 @@ class follower::query_loop {
 follower::follower(std::shared_ptr<const agent_link> link, std::string name, agent::callback on_change,
                    follow_options options)
     : loop_{std::make_shared<query_loop>(std::move(link), std::move(name), std::move(on_change), options)},
-      thread_{start_thread("muster-follow", [loop = loop_](const std::stop_token& stop) { loop->run(stop); })} {}
+      thread_{os::start_thread<std::jthread>("muster-follow",
+                                             [loop = loop_](const std::stop_token& stop) { loop->run(stop); })} {}
 
 follower::~follower() {
   thread_.request_stop();

@@ -6,6 +6,7 @@
 
 #include "muster/base/url.hpp"
 #include "muster/client/consul_json.hpp"
+#include "muster/os/thread_start.hpp"
 
 namespace muster::client {
 namespace {
@@ -19,7 +20,7 @@ renewer::renewer(std::shared_ptr<const agent_link> link, ttl_offer offer)
       client_{link_->make_client()},
       offer_{std::make_shared<ttl_offer>(std::move(offer))},
       status_{not_answered()},
-      thread_{start_thread("muster-offer", [this](const std::stop_token& stop) { work(stop); })} {}
+      thread_{os::start_thread<std::jthread>("muster-offer", [this](const std::stop_token& stop) { work(stop); })} {}
 
 void renewer::replace(ttl_offer offer) {
   const std::lock_guard lock{mutex_};

@@ -38,12 +38,12 @@ event_loop::~event_loop() { stop(); }
 result<void> event_loop::start(const std::string& thread_name) {
   try {
     auto made = std::make_unique<parts>();
-    const os::scoped_signal_block signal_block;
-    made->thread = std::thread{[&context = made->context] { context.run(); }};
-    os::set_name(made->thread, thread_name);
+    made->thread = os::start_thread(thread_name, [&context = made->context] { context.run(); });
     const std::lock_guard lock{mutex_};
     parts_ = std::move(made);
     return {};
+  } catch (const refused& failure) {
+    return fail(failure.cause());
   } catch (const std::runtime_error& exception) {
     return fail(errc::limit_exceeded, "the thread '{}' cannot start: {}", thread_name, exception.what());
   }

@@ -9,6 +9,7 @@
 
 #include <fmt/chrono.h>
 
+#include "muster/base/refused.hpp"
 #include "muster/net/tls_session.hpp"
 
 namespace muster::net {
@@ -66,8 +67,8 @@ result<void> tls_files::start(renewal_callback on_renewal) {
   on_renewal_ = std::move(on_renewal);
   try {
     thread_.emplace(os::strand::options{.name = "tls-files"});
-  } catch (const std::system_error& exception) {
-    return fail(errc::limit_exceeded, "the thread that watches the TLS files cannot start: {}", exception.what());
+  } catch (const refused& failure) {
+    return fail(failure.cause());
   }
   check_later();
   return {};

@@ -7,13 +7,13 @@
 #include <utility>
 
 #include "muster/actor/kernel/turn_watch.hpp"
+#include "muster/base/refused.hpp"
 #include "muster/os/clock.hpp"
 #include "muster/os/metrics_clock.hpp"
 #include "muster/os/next_slot.hpp"
 #include "muster/os/own_threads.hpp"
 #include "muster/os/pool_monitor.hpp"
 #include "muster/os/processors.hpp"
-#include "muster/os/thread_start.hpp"
 #include "muster/os/turn_threads.hpp"
 
 namespace muster::os {
@@ -61,8 +61,11 @@ result<std::shared_ptr<actor_pool>> actor_pool::make(options settings) {
     return fail(errc::invalid_argument, "cannot create the actor pool: the option slow_turn must be above 0");
   }
   const std::size_t threads = settings.threads != 0 ? settings.threads : usable_processors();
-  const scoped_signal_block signal_block;
-  return std::shared_ptr<actor_pool>{new actor_pool{settings, threads}};
+  try {
+    return std::shared_ptr<actor_pool>{new actor_pool{settings, threads}};
+  } catch (const refused& failure) {
+    return fail(failure.cause());
+  }
 }
 
 actor_pool::actor_pool(const options& settings, std::size_t threads)

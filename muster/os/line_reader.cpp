@@ -28,9 +28,7 @@ result<std::unique_ptr<line_reader>> line_reader::start(options settings) {
 
 line_reader::line_reader(options settings, file_descriptor stop_fd)
     : options_{std::move(settings)}, stop_fd_{std::move(stop_fd)} {
-  const scoped_signal_block signal_block;
-  thread_ = std::thread{[this] { run(); }};
-  pthread_setname_np(thread_.native_handle(), "input");
+  thread_ = start_thread("input", [this] { run(); });
 }
 
 line_reader::~line_reader() {

@@ -31,9 +31,7 @@ result<std::unique_ptr<line_writer>> line_writer::start(options settings) {
 
 line_writer::line_writer(options settings, file_descriptor stop_fd)
     : options_{std::move(settings)}, stop_fd_{std::move(stop_fd)} {
-  const scoped_signal_block signal_block;
-  thread_ = std::thread{[this] { run(); }};
-  pthread_setname_np(thread_.native_handle(), "output");
+  thread_ = start_thread("output", [this] { run(); });
 }
 
 line_writer::~line_writer() {

@@ -13,12 +13,11 @@ result<void> own_threads::admit(const runnable& owner) {
     const std::lock_guard lock{mutex_};
     states_.emplace(&owner, state);
   }
-  if (threads_.start([this, state] { work(*state); })) return {};
+  const auto started = threads_.start([this, state] { work(*state); });
+  if (started) return {};
   const std::lock_guard lock{mutex_};
   states_.erase(&owner);
-  return fail(errc::limit_exceeded,
-              "cannot start a thread for an actor: the process has reached the system's limit of threads; raise that "
-              "limit, or use actor_threads::own for fewer actors");
+  return fail(errc::limit_exceeded, "{}; or use actor_threads::own for fewer actors", started.error().message);
 }
 
 void own_threads::dismiss(const runnable& owner) {

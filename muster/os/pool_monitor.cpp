@@ -29,8 +29,7 @@ class due_alarm final : public runnable {
 }  // namespace
 
 void pool_monitor::start(turn_threads& threads, actor_kernel::turn_watch& watch, const std::string& name) {
-  thread_ = std::thread{[this, &threads, &watch] { run(threads, watch); }};
-  set_name(thread_, name);
+  thread_ = start_thread(name, [this, &threads, &watch] { run(threads, watch); });
 }
 
 void pool_monitor::stop() {

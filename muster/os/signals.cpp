@@ -64,11 +64,10 @@ result<signal_listener> signal_listener::start(const std::vector<int>& signals, 
   if (out.signal_fd_ < 0 || out.stop_fd_ < 0) {
     return fail(errc::io_error, "cannot wait for signals: {}", system_message(errno));
   }
-  const scoped_signal_block signal_block;
-  out.thread_ = std::thread{[signal_fd = out.signal_fd_, stop_fd = out.stop_fd_, on_signal = std::move(on_signal)] {
-    dispatch_signals(signal_fd, stop_fd, on_signal);
-  }};
-  pthread_setname_np(out.thread_.native_handle(), "signals");
+  out.thread_ =
+      start_thread("signals", [signal_fd = out.signal_fd_, stop_fd = out.stop_fd_, on_signal = std::move(on_signal)] {
+        dispatch_signals(signal_fd, stop_fd, on_signal);
+      });
   return out;
 }
 

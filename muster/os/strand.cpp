@@ -15,11 +15,7 @@ constexpr std::size_t batch_capacity_max = 4096;
 
 strand::strand(options settings) : options_{std::move(settings)} {
   MUSTER_INVARIANT(options_.queue_max > 0 && options_.turn_tasks_max > 0, "a strand takes at least one function");
-  {
-    const scoped_signal_block signal_block;
-    thread_ = std::thread{[this] { run(); }};
-  }
-  set_name(thread_, options_.name);
+  thread_ = start_thread(options_.name, [this] { run(); });
 }
 
 strand::~strand() { stop(); }

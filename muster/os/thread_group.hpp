@@ -1,13 +1,13 @@
 #pragma once
 
-#include <pthread.h>
-
 #include <condition_variable>
-#include <cstddef>
 #include <functional>
+#include <list>
 #include <mutex>
-#include <optional>
 #include <string>
+#include <thread>
+
+#include "muster/base/result.hpp"
 
 namespace muster::os {
 
@@ -25,22 +25,20 @@ class thread_group {
   thread_group& operator=(const thread_group&) = delete;
   ~thread_group() { join(); }
 
-  /// Starts a thread that runs `body`, which must not throw. Returns false if the system refuses another thread.
-  [[nodiscard]] bool start(std::function<void()> body);
+  /// Starts a thread that runs `body`, which must not throw. Fails as `try_start_thread` does.
+  [[nodiscard]] result<void> start(std::function<void()> body);
   /// Waits until all threads have exited. Do not call it from one of them.
   void join();
 
  private:
-  struct start_args;
-  static void* thread_main(void* raw_args) noexcept;
-  void on_thread_exit() noexcept;
+  void on_thread_exit(std::list<std::thread>::iterator entry) noexcept;
 
   const std::string name_;
   std::mutex mutex_;
   std::condition_variable all_ended_;
   // Guarded by `mutex_`.
-  std::size_t alive_count_{0};
-  std::optional<pthread_t> last_ended_;
+  std::list<std::thread> running_;
+  std::thread last_ended_;
 };
 
 }  // namespace muster::os

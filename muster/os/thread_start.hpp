@@ -3,9 +3,18 @@
 #include <pthread.h>
 #include <signal.h>
 
+#include <functional>
+#include <future>
 #include <string>
 #include <string_view>
+#include <system_error>
 #include <thread>
+#include <type_traits>
+#include <utility>
+
+#include "muster/base/refused.hpp"
+#include "muster/base/result.hpp"
+#include "muster/base/thread_limit.hpp"
 
 namespace muster::os {
 
@@ -38,10 +47,47 @@ class scoped_signal_block {
   sigset_t old_mask_{};
 };
 
-/// Sets the thread name that ps and debuggers show. Linux keeps only the first 15 bytes (pthread_setname_np(3)).
-inline void set_name(pthread_t thread, std::string_view name) {
-  pthread_setname_np(thread, std::string{name.substr(0, 15)}.c_str());
+inline void set_name(std::thread& thread, const char* name) { pthread_setname_np(thread.native_handle(), name); }
+
+/// If a thread sets this, `start_thread` calls it there before it throws. A daemon uses it to exit without running the
+/// destructors of its half-built parts, whose other threads are already at work.
+inline thread_local std::function<void(const error&)> on_thread_refused;
+
+/// Starts a thread with the process's signals blocked. All of Muster's threads start here. `name` is what ps and
+/// debuggers show; Linux keeps its first 15 bytes (pthread_setname_np(3)). Fails with `limit_exceeded`.
+template <typename Thread = std::thread, typename Body>
+[[nodiscard]] result<Thread> try_start_thread(std::string_view name, Body&& body) {
+  const scoped_signal_block signal_block;
+  try {
+    Thread started{std::forward<Body>(body)};
+    pthread_setname_np(started.native_handle(), std::string{name.substr(0, 15)}.c_str());
+    return started;
+  } catch (const std::system_error& failure) {
+    return fail(errc::limit_exceeded, "cannot start the thread '{}' ({}); {}", name, failure.what(),
+                thread_limit_advice);
+  }
 }
-inline void set_name(std::thread& thread, std::string_view name) { set_name(thread.native_handle(), name); }
+
+/// Like `try_start_thread`, but throws `refused`.
+template <typename Thread = std::thread, typename Body>
+[[nodiscard]] Thread start_thread(std::string_view name, Body&& body) {
+  auto started = try_start_thread<Thread>(name, std::forward<Body>(body));
+  if (started) return *std::move(started);
+  if (on_thread_refused) on_thread_refused(started.error());
+  throw refused{started.error()};
+}
+
+/// The result of a call that runs on its own thread. The destructor waits for the call.
+template <typename T>
+struct pending_call : std::future<T> {
+  std::jthread thread;
+};
+
+/// Like `std::async`, but starts its thread with `start_thread`.
+template <typename Call>
+[[nodiscard]] pending_call<std::invoke_result_t<Call>> start_call(std::string_view name, Call call) {
+  std::packaged_task<std::invoke_result_t<Call>()> task{std::move(call)};
+  return {task.get_future(), start_thread<std::jthread>(name, std::move(task))};
+}
 
 }  // namespace muster::os

@@ -453,7 +453,7 @@ bool turn_threads::start_thread(pool_lock& lock) {
   // Count the thread before unlocking, so that the schedule does not ask for the same thread twice.
   schedule_.add_thread();
   lock.unlock();
-  const bool has_started = threads_.start([this] { work(); });
+  const bool has_started = threads_.start([this] { work(); }).has_value();
   lock.lock();
   if (!has_started) schedule_.remove_thread();
   return has_started;

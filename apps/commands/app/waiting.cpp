@@ -10,6 +10,7 @@
 #include "apps/commands/operate/terminal.hpp"
 #include "apps/subcommands.hpp"
 #include "muster/grid/front_end/api/json_text.hpp"
+#include "muster/os/thread_start.hpp"
 
 namespace muster::apps::app {
 namespace {
@@ -55,7 +56,7 @@ result<void> with_progress(const std::function<result<boost::json::value>()>& li
   // Stop if the applications cannot be listed. IceGrid's registry cannot list them, and would not wait for the servers
   // either.
   if (!listed) return fail(listed.error());
-  auto pending = std::async(std::launch::async, change);
+  auto pending = os::start_call("change", change);
   std::string last_reason;
   while (pending.wait_for(std::chrono::milliseconds{250}) != std::future_status::ready) {
     listed = list();

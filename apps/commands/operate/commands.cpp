@@ -11,6 +11,7 @@
 #include "apps/commands/operate/views.hpp"
 #include "apps/common/grid_options.hpp"
 #include "apps/subcommands.hpp"
+#include "muster/os/thread_start.hpp"
 
 namespace muster::apps::operate {
 namespace {
@@ -208,11 +209,11 @@ result<int> apply_to_servers(const command_line& line, const api_client& registr
                      : registry.call("POST", {"servers", id, line.verb}, line.parameters);
   };
   constexpr std::size_t in_flight_max = 32;
-  std::deque<std::future<result<json::value>>> in_flight;
+  std::deque<os::pending_call<result<json::value>>> in_flight;
   json::array answers;
   for (std::size_t i = 0; i < servers.size(); ++i, in_flight.pop_front()) {
     while (in_flight.size() < std::min(in_flight_max, servers.size() - i)) {
-      in_flight.push_back(std::async(std::launch::async, apply, field(servers[i + in_flight.size()], "id")));
+      in_flight.push_back(os::start_call("server", std::bind_front(apply, field(servers[i + in_flight.size()], "id"))));
     }
     const auto id = printable(field(servers[i], "id"));
     show_progress(fmt::format("{} {} ({} of {}) ...", line.verb, id, i + 1, servers.size()));

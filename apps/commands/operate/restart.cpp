@@ -16,6 +16,7 @@
 #include "muster/base/control_characters.hpp"
 #include "muster/grid/rollout/machine.hpp"
 #include "muster/os/clock.hpp"
+#include "muster/os/thread_start.hpp"
 
 namespace muster::apps::operate {
 namespace {
@@ -144,7 +145,7 @@ std::optional<result<void>> restart_by_master(const command_line& line, const ap
   rollout_follower follower{line.properties, {line.program, application, id, /*is_restart=*/true}};
   auto outcome = follower.await([&] {
     auto pending =
-        std::async(std::launch::async, [&] { return registry.call("POST", {"rollouts", "restart"}, parameters); });
+        os::start_call("restart", [&] { return registry.call("POST", {"rollouts", "restart"}, parameters); });
     while (pending.wait_for(std::chrono::milliseconds{250}) != std::future_status::ready) report.catch_up(registry, id);
     return pending.get().transform([&](const auto&) { report.catch_up(registry, id); });
   });

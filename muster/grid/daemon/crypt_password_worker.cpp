@@ -2,10 +2,12 @@
 
 #include <utility>
 
+#include "muster/os/thread_start.hpp"
+
 namespace muster::os {
 
 crypt_password_worker::crypt_password_worker(crypt_password_file passwords)
-    : passwords_{std::move(passwords)}, thread_{[this] { run(); }} {}
+    : passwords_{std::move(passwords)}, thread_{start_thread("passwords", [this] { run(); })} {}
 
 crypt_password_worker::~crypt_password_worker() {
   {

@@ -17,6 +17,7 @@
 #include "muster/grid/node/processes/state_file.hpp"
 #include "muster/ice/base/exceptions.hpp"
 #include "muster/os/clock.hpp"
+#include "muster/os/thread_start.hpp"
 
 namespace muster::local_locator {
 namespace {
@@ -78,7 +79,7 @@ class threaded_server final : public server {
                             std::bind_front(&threaded_server::answer_alone, this)});
     port_->start();
     keep_saving();
-    thread_ = std::thread{[this] { context_.run(); }};
+    thread_ = os::start_thread("locator", [this] { context_.run(); });
   }
 
   void note_objects(std::vector<catalog::encoded_proxy> objects) override {

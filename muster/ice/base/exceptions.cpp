@@ -2,10 +2,13 @@
 
 #include <algorithm>
 #include <sstream>
+#include <system_error>
 #include <utility>
 
 #include <Ice/Ice.h>
+#include <fmt/format.h>
 
+#include "muster/base/thread_limit.hpp"
 #include "muster/base/trim.hpp"
 
 namespace muster::ice {
@@ -61,6 +64,9 @@ error to_error(const std::exception_ptr& exception) { return {code_of(exception)
 std::string to_text(const std::exception_ptr& exception) {
   try {
     std::rethrow_exception(exception);
+  } catch (const IceUtil::ThreadSyscallException& failure) {
+    return fmt::format("Ice cannot start a thread ({}); {}", std::generic_category().message(failure.error()),
+                       thread_limit_advice);
   } catch (const Ice::Exception& ice_exception) {
     // `ice_print` first prints a position in Ice's source code. Cut that off, because it does not help an operator.
     std::ostringstream out;

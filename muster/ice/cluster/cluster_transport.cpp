@@ -8,6 +8,7 @@
 #include <Ice/Ice.h>
 #include <fmt/format.h>
 
+#include "muster/base/refused.hpp"
 #include "muster/ice/base/event_logger.hpp"
 #include "muster/ice/base/exceptions.hpp"
 #include "muster/ice/base/tls_plugin.hpp"
@@ -158,8 +159,8 @@ class cluster_transport::parts {
     if (!context_->is_secure) return {};
     try {
       certificate_timer_.emplace(os::strand::options{.name = "certificate"});
-    } catch (const std::system_error& exception) {
-      return fail(errc::limit_exceeded, "the thread that watches the certificate cannot start: {}", exception.what());
+    } catch (const refused& failure) {
+      return fail(failure.cause());
     }
     SSL_CTX* const tls = tls_context_of(adapter_->getCommunicator());
     SSL_CTX_set_client_hello_cb(tls, answer_client_hello, context_.get());

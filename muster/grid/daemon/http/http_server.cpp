@@ -18,6 +18,7 @@
 #include "muster/grid/daemon/http/http_connection.hpp"
 #include "muster/grid/daemon/http/loop_inbox.hpp"
 #include "muster/os/name_resolver.hpp"
+#include "muster/os/thread_start.hpp"
 
 namespace muster::os {
 namespace {
@@ -140,7 +141,7 @@ class http_server::loop {
 
   void run() {
     accept();
-    thread_ = std::thread{[this] { context_.run(); }};
+    thread_ = start_thread("http", [this] { context_.run(); });
   }
 
   [[nodiscard]] std::uint16_t port() const noexcept { return port_; }

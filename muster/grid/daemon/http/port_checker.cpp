@@ -289,9 +289,7 @@ struct port_checker::loop {
 };
 
 port_checker::port_checker() : loop_{std::make_unique<loop>()} {
-  const scoped_signal_block blocked;
-  loop_->thread = std::thread{[&events = loop_->events] { events.run(); }};
-  set_name(loop_->thread, "checks");
+  loop_->thread = start_thread("checks", [&events = loop_->events] { events.run(); });
 }
 
 port_checker::~port_checker() {

@@ -5,13 +5,12 @@
 #include <cstdint>
 #include <map>
 #include <mutex>
-#include <system_error>
-#include <thread>
 #include <utility>
 
 #include "muster/base/duration_text.hpp"
 #include "muster/base/result.hpp"
 #include "muster/ice/base/exceptions.hpp"
+#include "muster/os/thread_start.hpp"
 
 namespace muster::ice {
 
@@ -82,13 +81,15 @@ class filter_threads::state : public std::enable_shared_from_this<state> {
       return fail(errc::limit_exceeded, "{} requests are already waiting for it", lane.waiting.size());
     }
     try {
-      if (!has_watchdog_) std::thread{[self = shared_from_this()] { self->watch_deadlines(); }}.detach();
+      if (!has_watchdog_) {
+        os::start_thread("filter watch", [self = shared_from_this()] { self->watch_deadlines(); }).detach();
+      }
       has_watchdog_ = true;
       if (lane.waiting.size() < lane.idle_count || lane.thread_count >= limits_.threads_per_lane) return {};
-      std::thread{[self = shared_from_this(), &lane] { self->serve(lane); }}.detach();
+      os::start_thread("filter", [self = shared_from_this(), &lane] { self->serve(lane); }).detach();
       ++lane.thread_count;
-    } catch (const std::system_error& failure) {
-      if (lane.thread_count == 0) return fail(errc::limit_exceeded, "cannot start a thread: {}", failure.what());
+    } catch (const refused& failure) {
+      if (lane.thread_count == 0) return fail(failure.cause());
     }
     return {};
   }

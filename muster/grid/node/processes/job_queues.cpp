@@ -9,9 +9,7 @@ namespace muster::os {
 result<void> job_queues::start() {
   const std::lock_guard lock{mutex_};
   threads_min_ = 1;
-  if (add_thread()) return {};
-  return fail(errc::limit_exceeded,
-              "cannot start a thread to manage servers; check the node's thread limit (ulimit -u, TasksMax)");
+  return add_thread();
 }
 
 void job_queues::post(const std::string& queue, std::string lane, task work) {
@@ -36,10 +34,8 @@ void job_queues::stop() {
   threads_.join();
 }
 
-bool job_queues::add_thread() {
-  if (thread_count_ == threads_max || !threads_.start([this] { run_jobs(); })) return false;
-  ++thread_count_;
-  return true;
+result<void> job_queues::add_thread() {
+  return threads_.start([this] { run_jobs(); }).transform([this] { ++thread_count_; });
 }
 
 void job_queues::enter_lane(queue_map::iterator queue) {
@@ -47,7 +43,7 @@ void job_queues::enter_lane(queue_map::iterator queue) {
   lane_state& lane = lanes_[name];
   if (lane.admitted == lane.width) {
     lane.waiting.push_back(queue);
-    if (!lane.is_watched) lane.is_watched = threads_.start([this, name] { widen_while_stalled(name); });
+    if (!lane.is_watched) lane.is_watched = threads_.start([this, name] { widen_while_stalled(name); }).has_value();
     return;
   }
   ++lane.admitted;
@@ -69,7 +65,7 @@ void job_queues::widen_while_stalled(const std::string& name) {
 void job_queues::make_runnable(queue_map::iterator queue) {
   runnable_.push_back(queue);
   // If no thread can be added, the job waits until a busy thread is free.
-  if (runnable_.size() > thread_count_ - busy_thread_count_) add_thread();
+  if (runnable_.size() > thread_count_ - busy_thread_count_ && thread_count_ < threads_max) (void)add_thread();
   wake_up_.notify_one();
 }
 

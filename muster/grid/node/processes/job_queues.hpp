@@ -56,7 +56,7 @@ class job_queues {
   void run_jobs();
   void widen_while_stalled(const std::string& name);
   // The caller of the following functions must hold the mutex.
-  bool add_thread();
+  result<void> add_thread();
   void enter_lane(queue_map::iterator queue);
   void make_runnable(queue_map::iterator queue);
   void finish_first_job(queue_map::iterator queue);

@@ -20,9 +20,7 @@ result<void> process_table::start(end_handler on_end) {
       !poll_for(*child_ends, child_key, EPOLLIN)) {
     return fail(errc::unavailable, "cannot watch processes: {}", system_message(errno));
   }
-  if (thread_.start([this, handler = std::move(on_end)] { report_ends(handler); })) return {};
-  return fail(errc::limit_exceeded,
-              "cannot start a thread to watch processes; check the node's thread limit (ulimit -u, TasksMax)");
+  return thread_.start([this, handler = std::move(on_end)] { report_ends(handler); });
 }
 
 void process_table::stop() {

@@ -50,11 +50,11 @@ script_runner::~script_runner() {
 }
 
 void script_runner::run(script_request request, const std::function<void(const result<script_result>&)>& done) {
-  const bool has_started = threads_.start([this, request = std::move(request), done] {
+  const auto started = threads_.start([this, request = std::move(request), done] {
     const auto outcome = run_to_end(request);
     if (!is_stopping_) done(outcome);
   });
-  if (!has_started) done(fail(errc::limit_exceeded, "cannot start a thread to run the script"));
+  if (!started) done(fail(started.error()));
 }
 
 result<script_result> script_runner::run_to_end(const script_request& request) const {

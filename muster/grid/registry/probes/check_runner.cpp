@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <chrono>
 #include <optional>
+#include <stdexcept>
 #include <string>
-#include <system_error>
 #include <utility>
 #include "muster/base/url.hpp"
 #include "muster/grid/catalog/registration_rules.hpp"
@@ -159,7 +159,7 @@ result<os::port_checker*> check_runner::checker() {
   const std::lock_guard lock{start_mutex_};
   try {
     if (started_ == nullptr) started_ = &checker_.emplace();
-  } catch (const std::system_error& failure) {
+  } catch (const std::runtime_error& failure) {
     return fail(errc::limit_exceeded, "cannot start the health checker: {}", std::string_view{failure.what()});
   }
   return started_;

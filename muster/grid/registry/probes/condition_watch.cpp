@@ -1,11 +1,11 @@
 #include "muster/grid/registry/probes/condition_watch.hpp"
 
-#include <thread>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "muster/grid/registry/probes/disk_probe.hpp"
+#include "muster/os/thread_start.hpp"
 
 namespace muster::probes {
 namespace {
@@ -38,13 +38,12 @@ void condition_watch::begin_probe() {
     return lack_of_space.fault == disk_fault::none ? warning : lack_of_space;
   }};
   probe_ = probe.get_future();
-  try {
-    // The thread is not joined, because it may hang forever.
-    std::thread{std::move(probe)}.detach();
-  } catch (const std::system_error&) {
+  auto thread = os::try_start_thread("disk probe", std::move(probe));
+  if (!thread) {
     strand_.at(strand_.now() + probe_interval, [this] { begin_probe(); });
     return;
   }
+  thread->detach();  // it may hang forever
   await_probe(strand_.now() + node_protocol::disk_timeout);
 }
 

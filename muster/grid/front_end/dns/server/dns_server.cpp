@@ -17,6 +17,7 @@
 #include "muster/grid/daemon/http/loop_inbox.hpp"
 #include "muster/grid/front_end/dns/server/datagram_batch.hpp"
 #include "muster/os/name_resolver.hpp"
+#include "muster/os/thread_start.hpp"
 
 namespace muster::os {
 namespace {
@@ -191,7 +192,7 @@ class asio_dns_server final : public dns_server {
     }
     accept();
     await_datagrams();
-    thread_ = std::jthread{[this] { context_.run(); }};
+    thread_ = os::start_thread<std::jthread>("dns", [this] { context_.run(); });
   }
   ~asio_dns_server() override { context_.stop(); }
 
