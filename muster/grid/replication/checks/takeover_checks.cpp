@@ -15,11 +15,13 @@ listed_replica listing_of(const self_description& replica) { return {replica.nam
 /// sync until the new one serves, in case the new one fails before that.
 claim succeed_holder(const candidacy& slave, std::string reason, prng& random) {
   grid_record next = *slave.record;
-  next.term = term::begun_by(term_origin::takeover, next.term.number + 1, random);
   next.mode = renewal_mode::periodic;
   next.slaves.push_back(std::exchange(next.holder, listing_of(slave.self)));
   std::erase_if(next.slaves,
                 [&](const listed_replica& other) { return other == next.holder || next.is_bootstrapping; });
+  // A copy that only resumes its own role, with no other replica in sync, is still a copy.
+  const bool is_lone_copy = next.term.is_begun_by_copy() && next.slaves.empty();
+  next.term = term::begun_by(is_lone_copy ? term_origin::copy : term_origin::takeover, next.term.number + 1, random);
   return {std::move(next), std::move(reason), slave.record->holder};
 }
 

@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "muster/grid/lineage/comparison.hpp"
+
 namespace muster::replication {
 namespace {
 
@@ -40,6 +42,24 @@ TEST_F(a_candidate, claims_only_an_expired_record_and_keeps_its_list) {
   EXPECT_EQ(verdict(), "4 b a");
   is_expired = false;
   EXPECT_EQ(verdict(), "waits");
+}
+
+TEST_F(a_candidate, on_a_copy_with_its_own_arbiter_does_not_depose_the_real_master_after_a_restart) {
+  const history original = self.history;
+  self.history.terms.begin(term::begun_by(term_origin::copy, 4, random), serial{6});
+  furthest = self.history;
+  record->term = self.history.terms.current();
+  const auto is_successor_after_claim = [&] {
+    history claimed = self.history;
+    claimed.terms.begin(
+        check_claim({self, meta, record, others, furthest, {}, is_expired}, random).value().value().record.term,
+        serial{6});
+    return compare(original, claimed).is_successor();
+  };
+  EXPECT_TRUE(is_successor_after_claim()) << "a restored grid with slaves fails over as any other";
+  record->holder = record->slaves.front();
+  record->slaves.clear();
+  EXPECT_FALSE(is_successor_after_claim());
 }
 
 TEST_F(a_candidate, does_not_resume_paused_failover_by_a_forced_promotion) {
