@@ -1,6 +1,9 @@
 #pragma once
 
+#include <algorithm>
 #include <atomic>
+#include <memory>
+#include <utility>
 
 #include "muster/actor/executor.hpp"
 #include "muster/base/instant.hpp"
@@ -12,14 +15,22 @@ namespace muster::actor_kernel {
 /// and its children stop, and their `on_stop` is not called. One thread sets the expiry; any thread may read it.
 class lease {
  public:
+  /// A lease with a `parent` also expires when that lease does.
+  explicit lease(std::shared_ptr<const lease> parent = nullptr) noexcept : parent_{std::move(parent)} {}
+
   void set_expiry(instant expiry) noexcept { expiry_.store(expiry, std::memory_order_release); }
 
   [[nodiscard]] bool has_expired(const actor_executor& clock) const {
-    const instant expiry = expiry_.load(std::memory_order_acquire);
-    return expiry != instant_never && expiry <= clock.now();
+    const instant end = expiry();
+    return end != instant_never && end <= clock.now();
   }
 
  private:
+  [[nodiscard]] instant expiry() const noexcept {
+    return std::min(expiry_.load(std::memory_order_acquire), parent_ ? parent_->expiry() : instant_never);
+  }
+
+  const std::shared_ptr<const lease> parent_;
   std::atomic<instant> expiry_{instant::min()};
 };
 
