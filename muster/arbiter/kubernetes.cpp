@@ -70,7 +70,8 @@ class kubernetes_back_end final : public back_end {
     const auto response = send({"PUT", lease_path_, lease});
     if (!response) return fail(response.error());
     if (response->status() == 409 || is_lease_missing(*response)) {
-      return fail(errc::conflict, "cannot write to the arbiter, because the record has changed since it was read");
+      return fail(errc::conflict, "cannot write to the arbiter, because the record has changed since it was read ({})",
+                  explain(*response));
     }
     return record_in(*response);
   }
@@ -107,16 +108,16 @@ class kubernetes_back_end final : public back_end {
         serialize_json(response.at("/metadata"))};
   }
 
+  /// Repeats Kubernetes' own message. The status alone is ambiguous: 403 may also come from a quota, an admission
+  /// policy or a namespace that is being deleted.
   [[nodiscard]] std::string explain(const json_response& response) const {
-    const auto& space = settings_.kubernetes_namespace;
-    if (response.status() == 401) return "the token or certificate is not accepted";
-    if (response.status() == 403) {
-      return fmt::format("permission denied: the account needs get, create and update for the Lease {}/{}", space,
-                         settings_.key);
-    }
-    if (response.text_at("/details/kind") == "namespaces") return fmt::format("there is no namespace {}", space);
-    const auto reason = response.text_at("/reason");
-    return reason.empty() ? "the answer is not a Lease" : reason;
+    auto message = response.text_at("/message");
+    if (message.empty()) message = response.text_at("/reason");
+    if (message.empty()) message = "the answer is not a Lease";
+    if (response.status() == 401) return message + "; the token or certificate is not accepted";
+    if (response.status() != 403) return message;
+    return fmt::format("{}; if rights are missing, the account needs get, create and update for the Lease {}/{}",
+                       message, settings_.kubernetes_namespace, settings_.key);
   }
 
   const options settings_;

@@ -19,6 +19,7 @@
 #include "muster/curl/transfer.hpp"
 #include "muster/os/clock.hpp"
 #include "muster/os/name_resolver.hpp"
+#include "muster/os/openssl_error.hpp"
 
 namespace muster::curl {
 namespace {
@@ -34,7 +35,7 @@ bool trust_each_certificate(SSL_CTX* context, const std::string& file) {
         PEM_read_bio_X509_AUX(input.get(), nullptr, [](char*, int, int, void*) { return 0; }, nullptr), &X509_free};
     has_one |= next && X509_STORE_add_cert(store, next.get()) == 1;
   }
-  ERR_clear_error();
+  if (has_one) ERR_clear_error();  // the last attempt has failed at the end of the file
   return has_one;
 }
 
@@ -48,9 +49,8 @@ result<void> load_tls_files(SSL_CTX* context, const http_tls_files& files, std::
   // Supply an empty password, so that OpenSSL does not prompt at the terminal if the key is encrypted.
   SSL_CTX_set_default_passwd_cb(context, [](char*, int, int, void*) { return 0; });
   const auto unusable = [&](const std::string& file, std::string_view content) {
-    ERR_clear_error();
-    return fail(errc::invalid_argument, "{} file '{}' must be readable and contain {} in PEM format", owner, file,
-                content);
+    return fail(errc::invalid_argument, "{} file '{}' must be readable and contain {} in PEM format ({})", owner, file,
+                content, os::take_openssl_error());
   };
   if (!load_authorities(context, files)) return unusable(files.ca_file, "a CA certificate");
   if (files.cert_file.empty()) return {};
@@ -264,7 +264,7 @@ result<std::unique_ptr<http_client>> make_http_client(client_settings settings) 
   OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
   if (settings.server.has_tls) {
     const std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> context{SSL_CTX_new(TLS_client_method()), &SSL_CTX_free};
-    if (!context) return fail(errc::unavailable, "OpenSSL cannot be initialized");
+    if (!context) return fail(errc::unavailable, "OpenSSL cannot start: {}", os::take_openssl_error());
     if (auto loaded = load_tls_files(context.get(), settings.tls, settings.owner); !loaded) return fail(loaded.error());
   }
   return std::make_unique<curl_client>(std::move(settings));

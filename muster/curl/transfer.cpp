@@ -34,6 +34,14 @@ int refuse_lookup(void* /*resolver*/, void* /*reserved*/, void* /*context*/) { r
 
 std::string describe_errno(long number) { return std::generic_category().message(static_cast<int>(number)); }
 
+/// Extracts OpenSSL's reason from a message of libcurl, such as "OpenSSL SSL_read: error:0A00045C:SSL routines::tlsv13
+/// alert certificate required, errno 0". Empty if there is none, or if the peer has merely closed the connection.
+std::string_view openssl_reason_in(std::string_view message) {
+  if (!message.contains(" routines:") || message.contains("unexpected eof")) return {};
+  message.remove_prefix(message.rfind(':') + 1);
+  return message.substr(0, message.find(", errno"));
+}
+
 }  // namespace
 
 multi_handle make_multi_handle() {
@@ -51,6 +59,7 @@ transfer::transfer(CURLM* multi, const std::string& url, std::string_view host, 
       authority_{fmt::format("{}:{}", host, port)},
       has_name_{!os::is_numeric_host(std::string{host})} {
   set(CURLOPT_URL, url.c_str());
+  set(CURLOPT_ERRORBUFFER, error_text_.data());
   set(CURLOPT_PATH_AS_IS, 1L);
   set(CURLOPT_PROTOCOLS_STR, "http,https");
   set(CURLOPT_PROXY, "");
@@ -117,6 +126,10 @@ void transfer::start(duration timeout) {
 }
 
 std::string transfer::describe(CURLcode failure) const {
+  const auto tls_reason = openssl_reason_in(error_text_.data());
+  if (!tls_reason.empty() && failure != CURLE_PEER_FAILED_VERIFICATION) {
+    return fmt::format("TLS has failed: {}", tls_reason);
+  }
   switch (failure) {
     case CURLE_COULDNT_CONNECT: {
       const auto number = get<long>(CURLINFO_OS_ERRNO);

@@ -2,6 +2,7 @@
 
 #include <curl/curl.h>
 
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -68,6 +69,7 @@ class transfer {
   curl_slist* headers_{nullptr};
   curl_slist* addresses_{nullptr};
   bool has_content_type_{false};
+  std::array<char, CURL_ERROR_SIZE> error_text_{};  ///< libcurl writes its own message here
 };
 
 }  // namespace muster::curl

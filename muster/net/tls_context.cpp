@@ -7,7 +7,7 @@
 
 #include "muster/config/certificate_chain.hpp"
 #include "muster/net/tls_session.hpp"
-#include "muster/os/file.hpp"
+#include "muster/os/openssl_error.hpp"
 
 namespace muster::net {
 namespace {
@@ -53,7 +53,7 @@ result<void> read_tls_files(SSL_CTX* context, const config::property_map& proper
   const auto path_of = [&](std::string_view name) { return (directory / config::value_of(properties, name)).string(); };
   const auto refuse = [&](std::string_view name, std::string_view expected) {
     return fail(errc::invalid_argument, "{}: '{}' cannot be used ({}); expected {}", name, path_of(name),
-                take_tls_error(), expected);
+                os::take_openssl_error(), expected);
   };
   if (!use_authorities(context, path_of("IceSSL.CAs"))) {
     if (use != tls_use::https) {
@@ -82,7 +82,7 @@ result<tls_context> make_tls_context(const config::property_map& properties, tls
   ERR_clear_error();
   tls_context out{SSL_CTX_new(TLS_method()), &SSL_CTX_free};
   SSL_CTX* const context = out.get();
-  if (context == nullptr) return fail(errc::invalid_argument, "OpenSSL cannot start: {}", take_tls_error());
+  if (context == nullptr) return fail(errc::invalid_argument, "OpenSSL cannot start: {}", os::take_openssl_error());
   // Require TLS 1.2, unless the system's configuration requires a later version.
   if (SSL_CTX_get_min_proto_version(context) < TLS1_2_VERSION) SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
@@ -110,14 +110,6 @@ result<std::string> own_certificate_name(const config::property_map& properties)
   const auto context = make_tls_context(properties, tls_use::https);
   if (!context) return fail(context.error());
   return node_name_in(SSL_CTX_get0_certificate(context->get()));
-}
-
-std::string take_tls_error() {
-  const auto code = ERR_get_error();
-  ERR_clear_error();
-  if (ERR_SYSTEM_ERROR(code)) return os::system_message(ERR_GET_REASON(code));
-  const char* const reason = ERR_reason_error_string(code);
-  return reason != nullptr ? reason : "no reason given";
 }
 
 }  // namespace muster::net

@@ -37,7 +37,4 @@ inline constexpr std::array<std::string_view, 6> tls_properties{
 /// The name that peers read in this node's certificate. Fails like `make_tls_context`.
 [[nodiscard]] result<std::string> own_certificate_name(const config::property_map& properties);
 
-/// Returns the first reason in this thread's queue of OpenSSL errors, and clears the queue.
-[[nodiscard]] std::string take_tls_error();
-
 }  // namespace muster::net

@@ -12,6 +12,7 @@
 #include "muster/base/invariant.hpp"
 #include "muster/net/sockets.hpp"
 #include "muster/net/tls_rejection.hpp"
+#include "muster/os/openssl_error.hpp"
 
 namespace muster::net {
 namespace {
@@ -97,7 +98,7 @@ result<std::optional<readiness>> tls_session::attempt(const Operation& operation
     default: ERR_clear_error(); return socket_failure(socket_error != 0 ? socket_error : ECONNRESET);
   }
   const bool is_rejected = is_certificate_alert(ERR_GET_REASON(ERR_peek_error()) - SSL_AD_REASON_OFFSET);
-  const std::string reason = take_tls_error();
+  const std::string reason = os::take_openssl_error();
   const long verdict = SSL_get_verify_result(session_.get());
   if (verdict != X509_V_OK) return fail(peer_certificate_rejected(X509_verify_cert_error_string(verdict)));
   if (is_rejected) return fail(own_certificate_rejected(reason));

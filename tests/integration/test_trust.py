@@ -81,7 +81,7 @@ class CertificateTest(unittest.TestCase):
         self.issue("--days", "0", status=2)
         muster("tls", "authority", self.folder / "other")
         shutil.copy(self.folder / "other/ca-key.pem", self.authority)
-        self.assertIn("not a CA certificate, or does not match the key", self.issue(status=1))
+        self.assertIn("does not match the key ca-key.pem (key values mismatch)", self.issue(status=1))
         shutil.rmtree(self.authority)
         self.assertIn("muster tls authority", self.issue(status=1))
         self.assertFalse(self.machine.exists())

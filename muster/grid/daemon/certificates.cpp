@@ -20,6 +20,7 @@
 #include "muster/grid/daemon/new_file.hpp"
 #include "muster/grid/daemon/text_file.hpp"
 #include "muster/os/clock.hpp"
+#include "muster/os/openssl_error.hpp"
 
 namespace muster::os {
 namespace {
@@ -54,6 +55,10 @@ struct certificate_content {
   const X509* predecessor{};  ///< if set, it provides the subject, and all extensions of other kinds than `extensions`
 };
 
+std::unexpected<error> openssl_failure(std::string_view action) {
+  return fail(errc::unavailable, "OpenSSL cannot {}: {}", action, take_openssl_error());
+}
+
 /// Reads a key or a certificate from a PEM file. `no_password` keeps OpenSSL from prompting on the terminal.
 template <typename Owner>
 result<Owner> read_pem(const std::filesystem::path& file, auto parse, std::string_view expected) {
@@ -62,12 +67,13 @@ result<Owner> read_pem(const std::filesystem::path& file, auto parse, std::strin
   const owned_buffer buffer{BIO_new_mem_buf(text->data(), static_cast<int>(text->size()))};
   pem_password_cb* const no_password = [](char*, int, int, void*) { return -1; };
   Owner object{buffer ? parse(buffer.get(), nullptr, no_password, nullptr) : nullptr};
-  if (!object && text->contains("----------BEGIN")) {
+  if (object) return object;
+  const auto reason = take_openssl_error();
+  if (text->contains("----------BEGIN")) {
     return fail(errc::invalid_argument, "'{}' lacks a line break between an END line and the next BEGIN line; add it",
                 file.string());
   }
-  if (!object) return fail(errc::invalid_argument, "'{}' has no {} in PEM format", file.string(), expected);
-  return object;
+  return fail(errc::invalid_argument, "'{}' has no {} in PEM format ({})", file.string(), expected, reason);
 }
 
 result<owned_certificate> read_pem_certificate(const std::filesystem::path& file) {
@@ -120,8 +126,7 @@ bool copy_from_predecessor(const certificate_content& content, X509& certificate
 /// Creates a key and its certificate. If `issuer` is null, the certificate is self-signed.
 result<key_pair> make_key_pair(const certificate_content& content, const key_pair* issuer) {
   key_pair made{owned_certificate{X509_new()}, owned_key{EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256")}};
-  auto failure = fail(errc::unavailable, "OpenSSL cannot make a certificate");
-  if (!made.certificate || !made.key) return failure;
+  if (!made.certificate || !made.key) return openssl_failure("make a key");
   const key_pair& signer = issuer != nullptr ? *issuer : made;
   X509* const certificate = made.certificate.get();
   const std::unique_ptr<BIGNUM, openssl_deleter<BN_free>> serial{BN_new()};
@@ -150,13 +155,16 @@ result<key_pair> make_key_pair(const certificate_content& content, const key_pai
         X509V3_EXT_nconf_nid(/*conf=*/nullptr, &context, kind, value.c_str())};
     is_good &= extension && X509_add_ext(certificate, extension.get(), /*loc=*/-1) == 1;
   }
-  if (!is_good || X509_sign(certificate, signer.key.get(), EVP_sha256()) <= 0) return failure;
+  // Let the key choose the digest. That is SHA-256 for RSA and ECDSA, whereas Ed25519 and Ed448 take none.
+  if (!is_good || X509_sign(certificate, signer.key.get(), /*md=*/nullptr) <= 0) {
+    return openssl_failure("make a certificate");
+  }
   return made;
 }
 
 result<void> write_pem(const std::filesystem::path& file, mode_t mode, const auto& encode) {
   const owned_buffer buffer{BIO_new(BIO_s_mem())};
-  if (!buffer || encode(buffer.get()) != 1) return fail(errc::unavailable, "OpenSSL cannot write '{}'", file.string());
+  if (!buffer || encode(buffer.get()) != 1) return openssl_failure(fmt::format("write '{}'", file.string()));
   char* text = nullptr;
   const auto size = BIO_ctrl(buffer.get(), BIO_CTRL_INFO, 0, static_cast<void*>(&text));
   return create_new_file(file, {text, static_cast<std::size_t>(size)}, mode);
@@ -199,9 +207,12 @@ result<key_pair> read_authority(const std::filesystem::path& folder) {
     return fail(cause.code, "{}; name the directory of an existing CA, or create a CA with `muster tls authority`",
                 cause.message);
   }
-  if (X509_check_ca(certificate->get()) == 0 || X509_check_private_key(certificate->get(), key->get()) != 1) {
-    return fail(errc::invalid_argument, "in '{}', {} is not a CA certificate, or does not match the key {}",
-                folder.string(), authority_file, authority_key_file);
+  if (X509_check_ca(certificate->get()) == 0) {
+    return fail(errc::invalid_argument, "in '{}', {} is not a CA certificate", folder.string(), authority_file);
+  }
+  if (X509_check_private_key(certificate->get(), key->get()) != 1) {
+    return fail(errc::invalid_argument, "in '{}', {} does not match the key {} ({})", folder.string(), authority_file,
+                authority_key_file, take_openssl_error());
   }
   if (X509_cmp_current_time(X509_get0_notAfter(certificate->get())) <= 0) {
     return fail(errc::invalid_argument,
@@ -330,7 +341,7 @@ result<machine_identity> read_identity(const std::filesystem::path& certificate)
 result<void> create_authority(const std::filesystem::path& folder, std::chrono::days lifetime) {
   // A random tag gives each CA a distinct name, so that a peer can trust an old and a new CA at the same time.
   std::array<unsigned char, 4> tag{};
-  if (RAND_bytes(tag.data(), tag.size()) != 1) return fail(errc::unavailable, "OpenSSL cannot generate random numbers");
+  if (RAND_bytes(tag.data(), tag.size()) != 1) return openssl_failure("generate random numbers");
   const auto made =
       make_key_pair({.subject = {{NID_commonName, fmt::format("Muster authority {:02x}", fmt::join(tag, ""))}},
                      .extensions = {{NID_basic_constraints, "critical,CA:TRUE,pathlen:0"},
@@ -362,9 +373,10 @@ result<issued_certificate> renew_certificate(const renewal_order& order) {
   const auto signer = identity ? read_pem_certificate(order.signer_folder / authority_file) : fail(identity.error());
   if (!signer) return fail(signer.error());
   if (X509_verify(existing->get(), X509_get0_pubkey(signer->get())) != 1) {
-    return fail(errc::permission_denied,
-                "the CA in '{}' has not signed '{}'; if you are replacing the CA, name the one that has with --old-ca",
-                order.signer_folder.string(), file.string());
+    return fail(
+        errc::permission_denied,
+        "the CA in '{}' has not signed '{}' ({}); if you are replacing the CA, name the one that has with --old-ca",
+        order.signer_folder.string(), file.string(), take_openssl_error());
   }
   const std::chrono::milliseconds validity{to_time_ms(X509_get0_notAfter(existing->get())) -
                                            to_time_ms(X509_get0_notBefore(existing->get()))};
