@@ -1,12 +1,8 @@
 #include "apps/daemons/port_check.hpp"
 
-#include <netdb.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
-#include <cerrno>
 #include <map>
-#include <memory>
 #include <string>
 #include <vector>
 
@@ -14,8 +10,7 @@
 #include "muster/config/number_text.hpp"
 #include "muster/grid/daemon/own_program.hpp"
 #include "muster/grid/node/processes/listening_process.hpp"
-#include "muster/os/file.hpp"
-#include "muster/os/name_resolver.hpp"
+#include "muster/net/listening_sockets.hpp"
 
 namespace muster::apps {
 namespace {
@@ -58,29 +53,11 @@ bool is_port_of_parent(std::uint16_t port) {
 }
 
 result<void> check_listener(const listener& wanted) {
-  const auto refuse = [&](const std::string& reason) {
-    return fail(errc::unavailable, "{}: {}:{} cannot be opened ({})", wanted.property, wanted.host, wanted.port,
-                reason);
-  };
-  const auto hosts = os::addresses_of(wanted.host);
-  if (!hosts) return refuse(hosts.error().message);
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  const int status = ::getaddrinfo(hosts->front().c_str(), std::to_string(wanted.port).c_str(), &hints, &found);
-  if (status != 0) return refuse(::gai_strerror(status));
-  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner{found, ::freeaddrinfo};
-  const os::file_descriptor socket{::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0)};
-  const int on = 1;
-  ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-  if (::bind(socket.get(), found->ai_addr, found->ai_addrlen) == 0) {
-    if (!wanted.property.ends_with("Dns.Endpoint")) return {};
-    const os::file_descriptor datagrams{::socket(found->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
-    if (::bind(datagrams.get(), found->ai_addr, found->ai_addrlen) == 0) return {};
-  }
-  const int cause = errno;
-  if (cause == EADDRINUSE && is_port_of_parent(wanted.port)) return {};
-  return refuse(os::system_message(cause));
+  const auto protocols = wanted.property.ends_with("Dns.Endpoint") ? net::protocols::tcp_and_udp : net::protocols::tcp;
+  const auto opened = net::open_listener(wanted.host, wanted.port, protocols);
+  if (opened || (opened.error().code == errc::already_exists && is_port_of_parent(wanted.port))) return {};
+  return fail(errc::unavailable, "{}: {}:{} cannot be opened ({})", wanted.property, wanted.host, wanted.port,
+              opened.error().message);
 }
 
 }  // namespace

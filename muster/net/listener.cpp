@@ -1,10 +1,10 @@
 #include "muster/net/listener.hpp"
 
-#include <cerrno>
 #include <chrono>
 #include <utility>
 
 #include "muster/net/cluster_address.hpp"
+#include "muster/net/listening_sockets.hpp"
 #include "muster/net/sockets.hpp"
 
 namespace muster::net {
@@ -26,33 +26,18 @@ int heartbeats_per_silence_timeout(std::size_t connection_count) {
 result<std::string> listener::bind(const std::vector<config::endpoint_text>& endpoints) {
   std::string out;
   for (const auto& endpoint : endpoints) {
-    std::string host = endpoint.host.value_or("");
-    if (host.empty() || host == "*") host = widest_wildcard();
-    const auto addresses = os::addresses_of(host);
-    if (!addresses) return fail(addresses.error());
-    const auto port = bind_hosts(*addresses, endpoint.port.empty() ? 0 : std::stoi(endpoint.port));
-    if (!port) return fail(port.error());
-    for (const auto& published : is_wildcard(host) ? interface_addresses(host) : std::vector{host}) {
-      if (!out.empty()) out += ':';
-      out += format_endpoint(endpoint.transport, published, std::to_string(*port));
+    const std::string host = endpoint.host.value_or("");
+    auto opened = open_listener(host, static_cast<std::uint16_t>(endpoint.port.empty() ? 0 : std::stoi(endpoint.port)));
+    if (!opened) return fail(opened.error());
+    const std::lock_guard lock{mutex_};
+    for (auto& socket : opened->streams) {
+      context_->listeners.push_back({local_address_of(socket.get()).host, opened->port});
+      sockets_.push_back(std::move(socket));
     }
-  }
-  return out;
-}
-
-result<int> listener::bind_hosts(const std::vector<std::string>& hosts, int port) {
-  const std::lock_guard lock{mutex_};
-  result<int> out = socket_failure(EADDRNOTAVAIL);
-  for (const auto& host : hosts) {
-    auto socket = listen_at({host, out.value_or(port)});
-    if (socket) {
-      out = local_address_of(socket->get()).port;
-      context_->listeners.push_back({host, *out});
-      sockets_.push_back(*std::move(socket));
-    } else if (socket.error().code == errc::already_exists) {
-      return fail(socket.error());
-    } else if (!out) {
-      out = fail(socket.error());
+    const auto& bound = context_->listeners.back().host;
+    for (const auto& published : is_wildcard(host) ? interface_addresses(bound) : std::vector{host}) {
+      if (!out.empty()) out += ':';
+      out += format_endpoint(endpoint.transport, published, std::to_string(opened->port));
     }
   }
   return out;

@@ -25,8 +25,6 @@ class listener : public std::enable_shared_from_this<listener> {
   void close();
 
  private:
-  /// Listens on one port at each of the `hosts` that this machine has, and returns that port.
-  [[nodiscard]] result<int> bind_hosts(const std::vector<std::string>& hosts, int port);
   void accept(int socket);
   void handle_failure(const error& cause);
   void handle_opened(std::unique_ptr<connection> open);

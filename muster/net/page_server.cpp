@@ -13,23 +13,19 @@
 namespace muster::net {
 namespace {
 
-result<os::file_descriptor> listen_at_text(std::string_view address) {
+result<listening_sockets> listen_at_text(std::string_view address) {
   const std::string endpoint = expand_host_and_port(address, "tcp");
   const auto parsed = config::parse_endpoints(endpoint);
   if (endpoint == address || !parsed) {
     return fail(errc::invalid_argument, "'{}' must be HOST:PORT, such as 127.0.0.1:9090 or *:9090", address);
   }
-  const std::string host = parsed->front().host.value_or("*");
-  const auto hosts = os::addresses_of(host == "*" ? widest_wildcard() : host);
-  auto socket = hosts.and_then([&](std::vector<std::string> found) {
-    prefer_version_4(found);
-    return listen_at({found.front(), std::stoi(parsed->front().port)});
-  });
-  if (socket) return socket;
-  if (socket.error().code == errc::already_exists) {
+  auto sockets =
+      open_listener(parsed->front().host.value_or("*"), static_cast<std::uint16_t>(std::stoi(parsed->front().port)));
+  if (sockets) return sockets;
+  if (sockets.error().code == errc::already_exists) {
     return fail(errc::already_exists, "the address '{}' is already in use", address);
   }
-  return fail(errc::invalid_argument, "this node cannot listen at '{}': {}", address, socket.error().message);
+  return fail(errc::invalid_argument, "this node cannot listen at '{}': {}", address, sockets.error().message);
 }
 
 std::string_view status_line_of(http_page::status outcome) {
@@ -60,24 +56,22 @@ std::string_view take_word(std::string_view& line) {
 }  // namespace
 
 result<std::unique_ptr<page_server>> page_server::open(std::string_view address) {
-  auto socket = listen_at_text(address);
-  if (!socket) return fail(std::move(socket).error());
-  std::unique_ptr<page_server> server{new page_server{*std::move(socket)}};
+  auto sockets = listen_at_text(address);
+  if (!sockets) return fail(std::move(sockets).error());
+  std::unique_ptr<page_server> server{new page_server{*std::move(sockets)}};
   if (auto started = server->loop_.start("cluster-http"); !started) return fail(std::move(started).error());
   return server;
 }
 
-int page_server::port() const { return local_address_of(listening_.get()).port; }
-
 void page_server::serve(page_map pages) {
   pages_ = std::move(pages);
-  loop_.post([this] { accept(); });
+  for (const auto& socket : listening_.streams) loop_.post([this, number = socket.get()] { accept(number); });
 }
 
-void page_server::accept() {
-  auto accepted = accept_from(listening_.get());
-  if (!accepted) return loop_.after(accept_pause, [this] { accept(); });
-  loop_.when_ready(listening_.get(), readiness::readable, [this] { accept(); });
+void page_server::accept(int socket) {
+  auto accepted = accept_from(socket);
+  if (!accepted) return loop_.after(accept_pause, [this, socket] { accept(socket); });
+  loop_.when_ready(socket, readiness::readable, [this, socket] { accept(socket); });
   if (!*accepted) return;
   if (exchanges_.size() == connections_max) close(exchanges_.begin()->first);
   const std::uint64_t number = ++accepted_count_;

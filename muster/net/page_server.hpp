@@ -11,6 +11,7 @@
 
 #include "muster/base/result.hpp"
 #include "muster/net/event_loop.hpp"
+#include "muster/net/listening_sockets.hpp"
 #include "muster/os/file.hpp"
 
 namespace muster::net {
@@ -43,7 +44,7 @@ class page_server {
   /// Blocks until any running page function has returned.
   ~page_server() { loop_.stop(); }
 
-  [[nodiscard]] int port() const;
+  [[nodiscard]] int port() const { return listening_.port; }
   /// Starts serving the pages. Call it once.
   void serve(page_map pages);
   /// Returns the whole HTTP response to `request`, which may be any bytes.
@@ -57,14 +58,14 @@ class page_server {
     std::size_t written_bytes{0};
   };
 
-  explicit page_server(os::file_descriptor listening) noexcept : listening_{std::move(listening)} {}
+  explicit page_server(listening_sockets listening) noexcept : listening_{std::move(listening)} {}
 
   // These run on the loop's thread.
-  void accept();
+  void accept(int socket);
   void advance(std::uint64_t number);
   void close(std::uint64_t number);
 
-  const os::file_descriptor listening_;
+  const listening_sockets listening_;
   page_map pages_;
   std::map<std::uint64_t, exchange> exchanges_;  // keyed by connection number, so the oldest comes first
   std::uint64_t accepted_count_{0};

@@ -7,7 +7,7 @@
 #include "muster/base/result.hpp"
 #include "muster/os/file.hpp"
 
-/// Functions for non-blocking TCP sockets. Internal to this directory.
+/// Functions for non-blocking sockets.
 namespace muster::net {
 
 struct socket_address {
@@ -19,10 +19,12 @@ struct socket_address {
 /// address in use, and else `io_error`.
 [[nodiscard]] std::unexpected<error> socket_failure(int errno_value);
 
-/// Opens a listening socket. A socket at "::" also accepts IPv4 connections. Port 0 selects a free port.
-[[nodiscard]] result<os::file_descriptor> listen_at(const socket_address& address);
-/// "::" if this machine has IPv6, and otherwise "0.0.0.0".
-[[nodiscard]] std::string widest_wildcard();
+/// The value of an option of the level `SOL_SOCKET`, or 0 if it cannot be read.
+[[nodiscard]] int socket_option(int socket, int name);
+void set_socket_option(int socket, int level, int name, int value);
+/// Sets the options that all TCP connections have.
+void set_stream_options(int socket);
+
 /// How long to wait after `accept_from` has failed, for example with too many open files. The connection is still
 /// pending then, so an immediate retry would spin.
 inline constexpr std::chrono::milliseconds accept_pause{100};

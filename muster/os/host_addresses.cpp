@@ -1,28 +1,26 @@
 #include "muster/os/host_addresses.hpp"
 
 #include <ifaddrs.h>
+#include <linux/if_addr.h>
 #include <net/if.h>
-#include <netdb.h>
 #include <sys/socket.h>
 
 #include <algorithm>
 #include <array>
+#include <bit>
+#include <fstream>
+#include <map>
 #include <memory>
+
+#include <fmt/ranges.h>
 
 #include "muster/base/ascii.hpp"
 #include "muster/os/file.hpp"
 #include "muster/os/name_resolver.hpp"
+#include "muster/os/native_address.hpp"
 
 namespace muster::os {
 namespace {
-
-/// Formats an IP address. Returns an empty string for any other kind of address.
-std::string numeric_host_of(const sockaddr* address) {
-  if (address == nullptr) return {};
-  std::array<char, NI_MAXHOST> text{};
-  const socklen_t size = address->sa_family == AF_INET6 ? sizeof(sockaddr_in6) : sizeof(sockaddr_in);
-  return ::getnameinfo(address, size, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST) == 0 ? text.data() : "";
-}
 
 /// True for a network interface of local containers or virtual machines. It checks the name, not the type, because the
 /// machine's real address may be on a bridge too.
@@ -32,37 +30,80 @@ bool is_container_interface(std::string_view name) {
   return is_docker_network || std::ranges::any_of(prefixes, [&](const char* one) { return name.starts_with(one); });
 }
 
+/// The flags of the IPv6 addresses, which getifaddrs(3) omits. A key is an address in hexadecimal, followed by the name
+/// of its interface.
+std::map<std::string, unsigned> read_version_6_flags() {
+  std::map<std::string, unsigned> out;
+  std::ifstream table{"/proc/thread-self/net/if_inet6"};
+  unsigned flags = 0;
+  for (std::string address, skipped, name;
+       table >> address >> skipped >> skipped >> skipped >> std::hex >> flags >> name;) {
+    out[address + name] = flags;
+  }
+  return out;
+}
+
+std::size_t covered_bits_of(const ifaddrs& entry) {
+  if ((entry.ifa_flags & IFF_LOOPBACK) == 0 || entry.ifa_addr->sa_family != AF_INET) return 128;
+  return 96 + static_cast<std::size_t>(
+                  std::popcount(reinterpret_cast<const sockaddr_in*>(entry.ifa_netmask)->sin_addr.s_addr));
+}
+
 }  // namespace
 
-local_network read_local_network() {
+network_interfaces read_interfaces() {
   ifaddrs* entries = nullptr;
   if (::getifaddrs(&entries) != 0) return {};
   const std::unique_ptr<ifaddrs, decltype(&::freeifaddrs)> owner{entries, &::freeifaddrs};
-  local_network out;
+  auto version_6_flags = read_version_6_flags();
+  network_interfaces out;
   for (const ifaddrs* entry = entries; entry != nullptr; entry = entry->ifa_next) {
     const bool is_for_containers = is_container_interface(entry->ifa_name);
     out.has_carrier |= !is_for_containers && (entry->ifa_flags & (IFF_RUNNING | IFF_LOOPBACK)) == IFF_RUNNING;
-    const auto host = numeric_host_of(entry->ifa_addr);
+    const auto host = native_address::copy_of(entry->ifa_addr).transform(&native_address::host).value_or("");
     const auto address = config::parse_ip_address(host);
-    if (!address || address->is_loopback() || host.starts_with("fe80:")) continue;
-    (is_for_containers ? out.for_containers : out.external).insert(*address);
+    if (!address) continue;
+    const auto flags = version_6_flags[fmt::format("{:02x}{}", fmt::join(address->octets, ""), entry->ifa_name)];
+    if ((flags & IFA_F_DADFAILED) != 0) continue;
+    out.addresses.push_back({host,
+                             {*address, covered_bits_of(*entry)},
+                             (entry->ifa_flags & IFF_LOOPBACK) != 0,
+                             is_for_containers,
+                             (flags & (IFA_F_TENTATIVE | IFA_F_OPTIMISTIC)) == IFA_F_TENTATIVE});
+  }
+  return out;
+}
+
+address_state state_of_address(const std::string& host) {
+  const auto text = native_address::parse(host).transform(&native_address::host).value_or("");
+  const auto address = config::parse_ip_address(text);
+  if (!address || text == "0.0.0.0" || text == "::") return address_state::own;
+  const auto known = read_interfaces().addresses;
+  auto out = known.empty() ? address_state::own : address_state::foreign;
+  for (const auto& one : known) {
+    // A link-local address is unique only on its link, so its zone must match too.
+    if (one.is_link_local() ? one.host != text : !one.covered.contains(*address)) continue;
+    out = std::max(out, one.is_tentative ? address_state::tentative : address_state::own);
+  }
+  return out;
+}
+
+local_network read_local_network() {
+  const auto interfaces = read_interfaces();
+  local_network out{.has_carrier = interfaces.has_carrier};
+  for (const auto& one : interfaces.addresses) {
+    if (one.covered.base.is_loopback() || one.is_link_local()) continue;
+    (one.is_for_containers ? out.for_containers : out.external).insert(one.covered.base);
   }
   return out;
 }
 
 std::string source_address_toward(const std::string& numeric_host) {
-  addrinfo hints{};
-  hints.ai_flags = AI_NUMERICHOST;
-  hints.ai_socktype = SOCK_DGRAM;
-  addrinfo* found = nullptr;
-  if (::getaddrinfo(numeric_host.c_str(), /*any port:*/ "4061", &hints, &found) != 0) return {};
-  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner{found, &::freeaddrinfo};
-  const file_descriptor probe{::socket(found->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
-  if (!probe || ::connect(probe.get(), found->ai_addr, found->ai_addrlen) != 0) return {};
-  sockaddr_storage storage{};
-  socklen_t size = sizeof storage;
-  auto* const source = reinterpret_cast<sockaddr*>(&storage);
-  return ::getsockname(probe.get(), source, &size) == 0 ? numeric_host_of(source) : "";
+  const auto target = native_address::parse(numeric_host, /*any port:*/ 4061);
+  if (!target) return {};
+  const file_descriptor probe{::socket(target->family(), SOCK_DGRAM | SOCK_CLOEXEC, 0)};
+  if (!probe || ::connect(probe.get(), target->data(), target->size()) != 0) return {};
+  return native_address::of_socket(probe.get()).host();
 }
 
 bool is_well_formed_host(const std::string& host) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <set>
 #include <string>
@@ -9,6 +10,35 @@
 #include "muster/config/ip_network.hpp"
 
 namespace muster::os {
+
+/// An IP address of one of this machine's network interfaces.
+struct interface_address {
+  std::string host;  ///< the address as text, with its zone if it is link-local
+  /// The addresses that it gives to the machine. That is only the address itself, except on the loopback interface,
+  /// where Linux accepts the whole IPv4 network, such as 127.0.0.0/8.
+  config::ip_network covered;
+  bool is_on_loopback{false};
+  bool is_for_containers{false};  ///< on an interface such as docker0
+  bool is_tentative{false};       ///< IPv6 is still checking that no other machine has it
+
+  [[nodiscard]] bool is_link_local() const noexcept { return host.starts_with("fe80:"); }
+};
+
+struct network_interfaces {
+  std::vector<interface_address> addresses{};
+  bool has_carrier{false};  ///< an external interface is connected, even if it has no address
+};
+
+/// The only source of this machine's own addresses. Whether bind(2) succeeds proves nothing, because with
+/// `ip_nonlocal_bind` it accepts any address. As in Linux, an interface that is down keeps its addresses. An address
+/// that IPv6 has found to be a duplicate is left out. The list is empty if the interfaces cannot be read.
+[[nodiscard]] network_interfaces read_interfaces();
+
+enum class address_state : std::uint8_t { foreign, tentative, own };
+
+/// Whether an interface has this IP address. The wildcards count as `own`. So does a host name, and any address if the
+/// interfaces cannot be read, because that is no evidence that it is foreign.
+[[nodiscard]] address_state state_of_address(const std::string& host);
 
 /// This machine's addresses, without loopback addresses and IPv6's link-local addresses.
 struct local_network {

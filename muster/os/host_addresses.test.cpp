@@ -17,6 +17,15 @@ TEST(host_addresses, a_host_is_malformed_if_dns_could_never_have_it) {
   EXPECT_FALSE(is_well_formed_host(std::string(64, 'a')));
 }
 
+TEST(host_addresses, the_whole_loopback_network_and_the_wildcards_are_own_addresses) {
+  for (const char* host : {"127.0.0.1", "127.9.8.7", "::ffff:127.0.0.1", "0.0.0.0", "::", "some.name"}) {
+    EXPECT_EQ(state_of_address(host), address_state::own) << host;
+  }
+  for (const char* host : {"192.0.2.1", "2001:db8::1", "fe80::1234%lo", "224.0.0.1", "255.255.255.255"}) {
+    EXPECT_EQ(state_of_address(host), address_state::foreign) << host;
+  }
+}
+
 TEST(host_addresses, localhost_and_addresses_are_no_network_names) {
   for (const char* host : {"LocalHost", "localhost.localdomain", "a.localhost", "ip6-localhost", "127.0.1.1"}) {
     EXPECT_FALSE(is_network_name(host)) << host;

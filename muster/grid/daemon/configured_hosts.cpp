@@ -1,37 +1,19 @@
 #include "muster/grid/daemon/configured_hosts.hpp"
 
-#include <netdb.h>
-#include <sys/socket.h>
-
-#include <cerrno>
-#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "muster/config/endpoint_text.hpp"
-#include "muster/os/file.hpp"
+#include "muster/os/host_addresses.hpp"
 #include "muster/os/name_resolver.hpp"
 
 namespace muster::os {
 namespace {
 
-/// Whether the address belongs to this machine. To find out, binds a socket to it on any port. Only the error
-/// EADDRNOTAVAIL means no; any other socket error counts as yes.
-bool is_local_address(const std::string& numeric_host) {
-  addrinfo hints{};
-  hints.ai_flags = AI_NUMERICHOST;
-  hints.ai_socktype = SOCK_STREAM;
-  addrinfo* addresses = nullptr;
-  if (::getaddrinfo(numeric_host.c_str(), nullptr, &hints, &addresses) != 0) return false;
-  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner{addresses, &::freeaddrinfo};
-  const file_descriptor probe{::socket(addresses->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0)};
-  return !probe || ::bind(probe.get(), addresses->ai_addr, addresses->ai_addrlen) == 0 || errno != EADDRNOTAVAIL;
-}
-
 result<void> check_host(std::string_view property, std::string_view value, const std::string& host) {
   if (is_numeric_host(host)) {
-    if (is_local_address(host)) return {};
+    if (may_be_own_address(host)) return {};
     return fail(errc::invalid_argument,
                 "{}={}: {} is not an address of this machine; use an address or a name of this machine", property,
                 value, host);

@@ -1,38 +1,21 @@
 #include "muster/grid/daemon/passed_sockets.hpp"
 
 #include <fcntl.h>
-#include <netinet/in.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
-#include <cstring>
 #include <utility>
 
 #include "muster/grid/daemon/own_files.hpp"
+#include "muster/net/sockets.hpp"
+#include "muster/os/native_address.hpp"
 
 namespace muster::os {
-namespace {
-
-struct socket_facts {
-  sockaddr_in6 address{};  ///< also fits a `sockaddr_in`, whose port is at the same offset
-  socklen_t address_bytes{sizeof address};
-  int type{0};
-  int listens{0};
-
-  explicit socket_facts(int fd) {
-    socklen_t size = sizeof(int);
-    ::getsockname(fd, reinterpret_cast<sockaddr*>(&address), &address_bytes);
-    ::getsockopt(fd, SOL_SOCKET, SO_TYPE, &type, &size);
-    ::getsockopt(fd, SOL_SOCKET, SO_ACCEPTCONN, &listens, &size);
-  }
-  [[nodiscard]] bool is_connection() const { return type == SOCK_STREAM && listens == 0; }
-};
-
-}  // namespace
 
 passed_sockets passed_sockets::find() {
   passed_sockets out;
   for (const int fd : own_file_descriptors()) {
-    const auto family = socket_facts{fd}.address.sin6_family;
+    const auto family = native_address::of_socket(fd).family();
     if (family != AF_INET && family != AF_INET6) continue;
     ::fcntl(fd, F_SETFD, FD_CLOEXEC);
     out.sockets_.emplace_back(fd);
@@ -40,26 +23,24 @@ passed_sockets passed_sockets::find() {
   return out;
 }
 
-file_descriptor passed_sockets::take_bound(int type, const sockaddr* address, std::size_t address_bytes) {
-  sockaddr_in6 wanted{};
-  std::memcpy(&wanted, address, std::min(address_bytes, sizeof wanted));
-  file_descriptor found;
-  for (auto& socket : std::exchange(sockets_, {})) {
-    const socket_facts facts{socket.get()};
-    if (facts.type != type || facts.is_connection() || facts.address.sin6_port != wanted.sin6_port) {
-      sockets_.push_back(std::move(socket));
-    } else if (facts.address_bytes == address_bytes && std::memcmp(&facts.address, address, address_bytes) == 0) {
-      found = std::move(socket);
-    }
-  }
-  return found;
+void passed_sockets::add(std::vector<file_descriptor> sockets) {
+  for (auto& socket : sockets) sockets_.push_back(std::move(socket));
 }
 
-std::vector<file_descriptor> passed_sockets::take_connections(std::uint16_t port) {
+result<net::listening_sockets> passed_sockets::listen(const std::string& host, std::uint16_t port,
+                                                      net::protocols wanted) {
+  auto opened = net::open_listener(host, port, wanted, take(role::listener, port));
+  if (!opened) return fail(errc::unavailable, "{}:{} cannot be opened ({})", host, port, opened.error().message);
+  return opened;
+}
+
+std::vector<file_descriptor> passed_sockets::take(role wanted, std::uint16_t port) {
   std::vector<file_descriptor> found;
   for (auto& socket : std::exchange(sockets_, {})) {
-    const socket_facts facts{socket.get()};
-    (facts.is_connection() && ntohs(facts.address.sin6_port) == port ? found : sockets_).push_back(std::move(socket));
+    const int fd = socket.get();
+    const bool listens = net::socket_option(fd, SO_TYPE) == SOCK_DGRAM || net::socket_option(fd, SO_ACCEPTCONN) != 0;
+    const bool is_wanted = listens == (wanted == role::listener) && native_address::of_socket(fd).port() == port;
+    (is_wanted ? found : sockets_).push_back(std::move(socket));
   }
   return found;
 }

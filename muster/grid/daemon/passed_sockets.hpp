@@ -1,12 +1,10 @@
 #pragma once
 
-#include <sys/socket.h>
-
-#include <cstddef>
 #include <cstdint>
-#include <utility>
+#include <string>
 #include <vector>
 
+#include "muster/net/listening_sockets.hpp"
 #include "muster/os/file.hpp"
 
 namespace muster::os {
@@ -18,16 +16,23 @@ class passed_sockets {
   /// The sockets that the previous program has left open. Call it before the process opens any.
   [[nodiscard]] static passed_sockets find();
 
-  void add(file_descriptor socket) { sockets_.push_back(std::move(socket)); }
-  /// Takes the listening or datagram socket that is bound to this address. If there is none, it closes the sockets with
-  /// the same type and port, so that the caller can bind a new one.
-  [[nodiscard]] file_descriptor take_bound(int type, const sockaddr* address, std::size_t address_bytes);
+  void add(std::vector<file_descriptor> sockets);
+  /// Calls `net::open_listener` with the sockets that listen at `port`. Fails with `unavailable`, and a message that
+  /// names the address.
+  [[nodiscard]] result<net::listening_sockets> listen(const std::string& host, std::uint16_t port,
+                                                      net::protocols wanted = net::protocols::tcp);
   /// Takes the connections that were accepted at this port.
-  [[nodiscard]] std::vector<file_descriptor> take_connections(std::uint16_t port);
+  [[nodiscard]] std::vector<file_descriptor> take_connections(std::uint16_t port) {
+    return take(role::connection, port);
+  }
   /// Lets the sockets survive `exec`. They get numbers from `first_number` on, if the process's limit allows that.
   void keep_open(int first_number);
 
  private:
+  enum class role : std::uint8_t { listener, connection };
+
+  [[nodiscard]] std::vector<file_descriptor> take(role wanted, std::uint16_t port);
+
   std::vector<file_descriptor> sockets_;
 };
 

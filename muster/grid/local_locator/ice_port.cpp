@@ -41,7 +41,7 @@ class ice_connection : public std::enable_shared_from_this<ice_connection> {
       : socket_{std::move(socket)}, port_{port}, share_{port.budget_, [this] { close(); }} {
     error_code ignored;
     caller->endpoint = socket_.remote_endpoint(ignored);
-    socket_.set_option(tcp::no_delay{true}, ignored);
+    caller->called = socket_.local_endpoint(ignored);
   }
 
   void start() {
@@ -166,8 +166,10 @@ void ice_call::answer(const ice_answer& given) {
   if (!std::exchange(is_answered_, true) && connection) connection->reply(request, given);
 }
 
-ice_port::ice_port(tcp::acceptor acceptor, std::function<void(const call_pointer&)> take, event_log& log)
-    : acceptor_{std::move(acceptor)},
+ice_port::ice_port(asio::io_context& context, std::vector<os::file_descriptor> sockets,
+                   std::function<void(const call_pointer&)> take, event_log& log)
+    : acceptor_{context, std::move(sockets), std::bind_front(&ice_port::on_accepted, this)},
+      heartbeat_timer_{context},
       take_{std::move(take)},
       budget_{std::make_shared<os::port_budget>(os::full_port_log{"Muster.Node.Locator.Endpoint", &log})},
       connections_max_{ice_connections_max} {
@@ -177,21 +179,11 @@ ice_port::ice_port(tcp::acceptor acceptor, std::function<void(const call_pointer
   }
 }
 
-void ice_port::accept() {
-  acceptor_.async_accept([this](error_code failure, tcp::socket socket) {
-    if (!failure && connections_.size() < connections_max_) {
-      const auto& connection = *connections_.insert(std::make_shared<ice_connection>(std::move(socket), *this)).first;
-      connection->start();
-      if (!acceptor_.is_open()) connection->ask_to_close();
-    } else if (!failure) {
-      budget_->log().write_connections(connections_max_);
-    }
-    if (!acceptor_.is_open()) return;
-    if (!failure) return accept();
-    // Pause before accepting again, because the failure most likely means that no file descriptor is free.
-    retry_timer_.expires_after(std::chrono::milliseconds{100});
-    retry_timer_.async_wait([this](error_code) { accept(); });
-  });
+void ice_port::on_accepted(tcp::socket socket) {
+  if (connections_.size() >= connections_max_) return budget_->log().write_connections(connections_max_);
+  const auto connection = *connections_.insert(std::make_shared<ice_connection>(std::move(socket), *this)).first;
+  connection->start();
+  if (!acceptor_.is_open()) connection->ask_to_close();
 }
 
 void ice_port::schedule_heartbeats() {
@@ -205,10 +197,9 @@ void ice_port::schedule_heartbeats() {
   });
 }
 
-os::file_descriptor ice_port::close() {
+std::vector<os::file_descriptor> ice_port::close() {
   for (const auto& connection : connections_) connection->ask_to_close();
-  error_code ignored;
-  return os::file_descriptor{acceptor_.release(ignored)};
+  return acceptor_.release();
 }
 
 }  // namespace muster::local_locator

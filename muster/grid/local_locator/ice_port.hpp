@@ -7,6 +7,8 @@
 #include <map>
 #include <memory>
 #include <set>
+#include <vector>
+#include "muster/grid/daemon/http/accept_loop.hpp"
 #include "muster/grid/daemon/port_budget.hpp"
 #include "muster/grid/local_locator/ice_frames.hpp"
 #include "muster/os/file.hpp"
@@ -24,6 +26,7 @@ enum class caller_relation : std::uint8_t {
 /// The other end of a connection.
 struct ice_caller {
   boost::asio::ip::tcp::endpoint endpoint;
+  boost::asio::ip::tcp::endpoint called;  ///< the port's own end
   /// Whether the caller is one of a server's processes; cached by the server's pid.
   std::map<int, caller_relation> relations;
 };
@@ -52,25 +55,24 @@ using call_pointer = std::shared_ptr<ice_call>;
 /// process's listening socket after a reload. Only the thread that runs the `io_context` may call it.
 class ice_port {
  public:
-  ice_port(boost::asio::ip::tcp::acceptor acceptor, std::function<void(const call_pointer&)> take, event_log& log);
+  ice_port(boost::asio::io_context& context, std::vector<os::file_descriptor> sockets,
+           std::function<void(const call_pointer&)> take, event_log& log);
 
-  void start() { accept(); }
   /// Asks all clients to close their connections. Ice then retries their pending requests on new connections, which
-  /// wait in the backlog of the returned listening socket.
-  [[nodiscard]] os::file_descriptor close();
+  /// wait in the backlogs of the returned listening sockets.
+  [[nodiscard]] std::vector<os::file_descriptor> close();
   [[nodiscard]] bool has_connections() const noexcept { return !connections_.empty(); }
 
  private:
   friend class ice_connection;
 
-  void accept();
+  void on_accepted(boost::asio::ip::tcp::socket socket);
   /// Sends heartbeats while requests are unanswered, because starting a server may take longer than a client's idle
   /// timeout.
   void schedule_heartbeats();
 
-  boost::asio::ip::tcp::acceptor acceptor_;
-  boost::asio::steady_timer retry_timer_{acceptor_.get_executor()};
-  boost::asio::steady_timer heartbeat_timer_{acceptor_.get_executor()};
+  os::accept_loop acceptor_;
+  boost::asio::steady_timer heartbeat_timer_;
   bool is_heartbeat_scheduled_{false};
   const std::function<void(const call_pointer&)> take_;
   const std::shared_ptr<os::port_budget> budget_;

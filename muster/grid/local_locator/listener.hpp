@@ -1,6 +1,5 @@
 #pragma once
 
-#include <boost/asio/ip/tcp.hpp>
 #include <filesystem>
 #include "muster/base/event.hpp"
 #include "muster/grid/daemon/passed_sockets.hpp"
@@ -10,9 +9,8 @@ namespace muster::local_locator {
 
 /// Listens at `wanted`. If that port is taken, it chooses another, and keeps using that one after a restart, because
 /// running servers are configured with it. `file` holds the choice.
-[[nodiscard]] result<boost::asio::ip::tcp::acceptor> listen(boost::asio::io_context& context,
-                                                            const config::host_and_port& wanted,
-                                                            const std::filesystem::path& file,
-                                                            os::passed_sockets& inherited, event_log& log);
+[[nodiscard]] result<net::listening_sockets> listen(const config::host_and_port& wanted,
+                                                    const std::filesystem::path& file, os::passed_sockets& inherited,
+                                                    event_log& log);
 
 }  // namespace muster::local_locator

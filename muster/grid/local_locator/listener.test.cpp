@@ -8,10 +8,9 @@ namespace muster::local_locator::listener_tests {
 namespace {
 
 TEST(local_listener, reported_port_0_as_taken_when_the_chosen_port_could_not_be_saved) {
-  boost::asio::io_context context;
   os::passed_sockets inherited;
   tests::event_recorder log;
-  ASSERT_TRUE(listen(context, {"127.0.0.1", 0}, "/nonexistent/muster/port", inherited, log));
+  ASSERT_TRUE(listen({"127.0.0.1", 0}, "/nonexistent/muster/port", inherited, log));
   EXPECT_TRUE(log.wait_for("locator_port_changed", "no port is configured", "cannot be saved"));
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <utility>
+#include "muster/grid/daemon/http/asio_sockets.hpp"
 #include "muster/grid/locator/balancing.hpp"
 #include "muster/grid/locator/replies.hpp"
 #include "muster/grid/locator/requests.hpp"
@@ -54,6 +55,12 @@ catalog::encoded_proxy active_proxy(const std::vector<grid_node::own_server>& se
     }
   }
   return found;
+}
+
+os::local_connection connection_of(const call_pointer& call) {
+  const auto& caller = *call->caller;
+  return {os::to_ip_address(caller.endpoint.address()).octets, caller.endpoint.port(), caller.called.port(),
+          os::to_ip_address(caller.called.address()).octets};
 }
 
 caller_relation relation_of(const os::local_connection& connection, int server_pid) {
@@ -148,16 +155,8 @@ void own_servers::find_owner(const call_pointer& call, const registration& wante
   });
 }
 
-os::local_connection own_servers::connection_of(const call_pointer& call) const {
-  const auto address = call->caller->endpoint.address();
-  return {(address.is_v4() ? make_address_v6(boost::asio::ip::v4_mapped, address.to_v4()) : address.to_v6()).to_bytes(),
-          call->caller->endpoint.port(), port_, address_.octets};
-}
-
 bool own_servers::needs_no_check(const call_pointer& call) const {
   if (uses_tls_) return false;
-  // Beyond loopback, the callers may be in containers, whose sockets the node cannot see.
-  if (!boost::asio::ip::make_address(to_text(address_)).is_loopback()) return true;
   const auto user = os::owner_of(connection_of(call));
   return user == uid_t{0} || user == os::own_user_id();
 }

@@ -27,16 +27,10 @@ class own_servers {
   };
 
   /// Only a server's own processes may register its adapters. That check runs on `slow_work`. Unless `uses_tls` is set,
-  /// root and the node's user pass it too, and so does everybody if the port is not on loopback.
-  own_servers(node_access node, bool uses_tls, const std::string& host, std::uint16_t port,
-              std::shared_ptr<os::loop_inbox> inbox, os::strand& slow_work, event_log& log)
-      : node_{std::move(node)},
-        uses_tls_{uses_tls},
-        address_{config::parse_ip_address(host).value_or(config::ip_address{})},
-        port_{port},
-        inbox_{std::move(inbox)},
-        slow_work_{slow_work},
-        log_{log} {}
+  /// root and the node's user pass it too.
+  own_servers(node_access node, bool uses_tls, std::shared_ptr<os::loop_inbox> inbox, os::strand& slow_work,
+              event_log& log)
+      : node_{std::move(node)}, uses_tls_{uses_tls}, inbox_{std::move(inbox)}, slow_work_{slow_work}, log_{log} {}
 
   /// Answers `findAdapterById`. Calls `otherwise` unless an enabled server of this node has an active adapter with this
   /// id or in this replica group. If there is none, `search::with_activation` first tries to start an on-demand server.
@@ -57,7 +51,6 @@ class own_servers {
 
   void find(const std::string& adapter_or_group, std::function<void(std::vector<grid_node::own_server>)> done);
   void find_owner(const call_pointer& call, const registration& wanted, const std::function<void()>& otherwise);
-  [[nodiscard]] os::local_connection connection_of(const call_pointer& call) const;
   [[nodiscard]] bool needs_no_check(const call_pointer& call) const;
   void check_caller(const call_pointer& call, const registration& wanted, const grid_node::own_server& owner);
   void continue_checks();
@@ -67,8 +60,6 @@ class own_servers {
 
   const node_access node_;
   const bool uses_tls_;
-  const config::ip_address address_;
-  const std::uint16_t port_;
   const std::shared_ptr<os::loop_inbox> inbox_;
   os::strand& slow_work_;
   event_log& log_;

@@ -57,13 +57,12 @@ class threaded_server final : public server {
   }
 
   result<void> open(os::passed_sockets& inherited) {
-    auto acceptor = listen(context_, options_.wanted, options_.directory / "locator-port", inherited, log_);
-    if (!acceptor) return fail(acceptor.error());
-    port_number_ = acceptor->local_endpoint().port();
+    auto opened = listen(options_.wanted, options_.directory / "locator-port", inherited, log_);
+    if (!opened) return fail(opened.error());
     const auto& host = options_.wanted.host;
     proxy_ = fmt::format("{}/Locator:tcp -h {} -p {}", options_.instance_name,
-                         host.contains(':') ? '"' + host + '"' : host, port_number_);
-    port_.emplace(*std::move(acceptor), std::bind_front(&threaded_server::take, this), log_);
+                         host.contains(':') ? '"' + host + '"' : host, opened->port);
+    port_.emplace(context_, std::move(opened->streams), std::bind_front(&threaded_server::take, this), log_);
     return {};
   }
 
@@ -71,13 +70,11 @@ class threaded_server final : public server {
 
   void start(const Ice::CommunicatorPtr& communicator, ports dependencies) override {
     own_proxy_ = ice::to_encoded(communicator->stringToProxy(proxy_)->ice_secure(false));
-    servers_.emplace(std::move(dependencies.node), options_.checks_callers, options_.wanted.host, port_number_, inbox_,
-                     slow_work_, log_);
+    servers_.emplace(std::move(dependencies.node), options_.checks_callers, inbox_, slow_work_, log_);
     replicas_.emplace(
         context_, inbox_,
         replica_pool::ports{std::move(dependencies.replicas), std::bind_front(&threaded_server::take_answer, this),
                             std::bind_front(&threaded_server::answer_alone, this)});
-    port_->start();
     keep_saving();
     thread_ = os::start_thread("locator", [this] { context_.run(); });
   }
@@ -264,7 +261,6 @@ class threaded_server final : public server {
   const options options_;
   event_log& log_;
   std::string proxy_;
-  std::uint16_t port_number_{0};
   catalog::encoded_proxy own_proxy_;
   uuid database_{options_.grid()->database};  ///< the database from which `answers_` came
   const os::state_file answers_file_{.path = options_.directory / "locator-answers",

@@ -15,9 +15,11 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 
+#include "muster/grid/daemon/http/accept_loop.hpp"
+#include "muster/grid/daemon/http/asio_sockets.hpp"
 #include "muster/grid/daemon/http/http_connection.hpp"
 #include "muster/grid/daemon/http/loop_inbox.hpp"
-#include "muster/os/name_resolver.hpp"
+#include "muster/os/openssl_error.hpp"
 #include "muster/os/thread_start.hpp"
 
 namespace muster::os {
@@ -85,16 +87,11 @@ result<void> copy_certificate(SSL_CTX* from, SSL_CTX* to) {
   SSL_CTX_set_min_proto_version(to, TLS1_2_VERSION);
   auto* certificate = SSL_CTX_get0_certificate(from);
   auto* key = SSL_CTX_get0_privatekey(from);
-  if (certificate != nullptr && key != nullptr && SSL_CTX_use_cert_and_key(to, certificate, key, chain, 1) == 1) {
-    return {};
+  if (certificate == nullptr || key == nullptr) {
+    return fail(errc::invalid_argument, "cannot serve HTTPS: TLS needs a certificate with its key");
   }
-  return fail(errc::invalid_argument, "cannot serve HTTPS: TLS needs a certificate with its key");
-}
-
-result<tcp::endpoint> resolve(const http_options& options) {
-  const auto hosts = addresses_of(options.host);
-  if (!hosts) return fail(errc::unavailable, "http {}:{}: {}", options.host, options.port, hosts.error().message);
-  return tcp::endpoint{asio::ip::make_address(hosts->front()), options.port};
+  if (SSL_CTX_use_cert_and_key(to, certificate, key, chain, 1) == 1) return {};
+  return fail(errc::invalid_argument, "cannot serve HTTPS: {}", take_openssl_error());
 }
 
 }  // namespace
@@ -123,24 +120,19 @@ class http_server::loop {
       auto& tls = pool_.tls.emplace(asio::ssl::context::tls_server);
       if (auto copied = copy_certificate(options.certificate, tls.native_handle()); !copied) return copied;
     }
-    const auto endpoint = resolve(options);
-    if (!endpoint) return fail(endpoint.error());
-    error_code ec;
-    auto* inherited = std::exchange(options.inherited, nullptr);
-    if (inherited != nullptr && adopt(*inherited, *endpoint)) return {};
-    acceptor_.open(endpoint->protocol(), ec);
-    if (!ec) acceptor_.set_option(tcp::acceptor::reuse_address{true}, ec);
-    if (!ec) acceptor_.bind(*endpoint, ec);
-    if (!ec) acceptor_.listen(asio::socket_base::max_listen_connections, ec);
-    if (ec) {
-      return fail(errc::unavailable, "http {}:{}: cannot be opened ({})", options.host, options.port, ec.message());
+    passed_sockets none;
+    auto& inherited = options.inherited != nullptr ? *std::exchange(options.inherited, nullptr) : none;
+    auto opened = inherited.listen(options.host, options.port);
+    if (!opened) return fail(opened.error());
+    port_ = opened->port;
+    acceptor_.emplace(context_, std::move(opened->streams), std::bind_front(&loop::on_accepted, this));
+    for (auto& connection : inherited.take_connections(port_)) {
+      start_connection(to_asio<tcp::socket>(context_, std::move(connection)), options.idle_timeout);
     }
-    port_ = acceptor_.local_endpoint(ec).port();
     return {};
   }
 
   void run() {
-    accept();
     thread_ = start_thread("http", [this] { context_.run(); });
   }
 
@@ -161,9 +153,7 @@ class http_server::loop {
   void begin_hand_over() {
     keeps_running_.emplace(context_.get_executor());
     asio::post(context_, [this] {
-      pool_.handed_over.emplace();
-      error_code ignored;
-      pool_.handed_over->emplace_back(acceptor_.release(ignored));
+      pool_.handed_over = acceptor_->release();
       for (const auto all = pool_.open; const auto& connection : all) connection->begin_hand_over();
     });
   }
@@ -173,28 +163,15 @@ class http_server::loop {
     asio::post(context_, [&] { await_connections(deadline, finished); });
     finished.get_future().wait();
     thread_.join();
-    for (auto& socket : *pool_.handed_over) out.add(std::move(socket));
+    out.add(*std::move(pool_.handed_over));
   }
 
  private:
-  /// Takes over the inherited sockets for the endpoint. Returns false if there is no listening socket among them.
-  bool adopt(passed_sockets& inherited, const tcp::endpoint& endpoint) {
-    auto listener = inherited.take_bound(SOCK_STREAM, endpoint.data(), endpoint.size());
-    if (!listener) return false;
-    acceptor_.assign(endpoint.protocol(), listener.release());
-    port_ = endpoint.port();
-    for (auto& connection : inherited.take_connections(port_)) {
-      std::make_shared<http_connection>(tcp::socket{context_, endpoint.protocol(), connection.release()}, pool_)
-          ->start(pool_.options.idle_timeout);
-    }
-    return true;
-  }
-
   /// Polls until all requests are answered or `deadline` has passed, and then stops the server. Even the first check is
   /// delayed, because a connection may have been accepted and not yet started.
   void await_connections(std::chrono::steady_clock::time_point deadline, std::promise<void>& finished) {
-    retry_timer_.expires_after(std::chrono::milliseconds{2});
-    retry_timer_.async_wait([this, deadline, &finished](error_code) {
+    poll_timer_.expires_after(std::chrono::milliseconds{2});
+    poll_timer_.async_wait([this, deadline, &finished](error_code) {
       const bool is_done = std::ranges::all_of(pool_.open, &http_connection::has_answered);
       if (!is_done && std::chrono::steady_clock::now() < deadline) return await_connections(deadline, finished);
       stop();
@@ -202,38 +179,17 @@ class http_server::loop {
     });
   }
 
-  void accept() {
-    acceptor_.async_accept([this](error_code ec, tcp::socket socket) { on_accepted(ec, std::move(socket)); });
-  }
-
-  void on_accepted(error_code ec, tcp::socket socket) {
-    // Stop accepting if the acceptor was closed. `ec` does not always show that, because closing cannot cancel an
-    // accept or a retry timer that has already completed.
-    if (!acceptor_.is_open()) {
-      if (!ec && pool_.handed_over) start_connection(std::move(socket));
-      return;
-    }
-    if (ec) {
-      // Wait before accepting again. The process has most likely run out of file descriptors, so an immediate retry
-      // would only waste CPU time.
-      constexpr std::chrono::milliseconds pause{100};
-      retry_timer_.expires_after(pause);
-      retry_timer_.async_wait([this](error_code wait_error) {
-        if (!wait_error) accept();
-      });
-      return;
-    }
+  void on_accepted(tcp::socket socket) {
+    if (!acceptor_->is_open() && !pool_.handed_over) return;  // the server has stopped
     if (pool_.open.size() < pool_.options.connections_max) {
-      start_connection(std::move(socket));
-    } else {
-      pool_.budget->log().write_connections(pool_.options.connections_max);
-      if (!pool_.tls) refuse_connection(socket);
+      return start_connection(std::move(socket), pool_.options.request_timeout);
     }
-    accept();
+    pool_.budget->log().write_connections(pool_.options.connections_max);
+    if (!pool_.tls) refuse_connection(socket);
   }
 
-  void start_connection(tcp::socket socket) {
-    std::make_shared<http_connection>(std::move(socket), pool_)->start(pool_.options.request_timeout);
+  void start_connection(tcp::socket socket, std::chrono::milliseconds timeout) {
+    std::make_shared<http_connection>(std::move(socket), pool_)->start(timeout);
   }
 
   void dispatch(http_connection& connection, http_request request) {
@@ -258,9 +214,7 @@ class http_server::loop {
   }
 
   void stop() {
-    error_code ignored;
-    acceptor_.close(ignored);
-    retry_timer_.cancel();
+    acceptor_->release();
     keeps_running_.reset();
     while (!pool_.open.empty()) (*pool_.open.begin())->close();
   }
@@ -271,8 +225,8 @@ class http_server::loop {
   asio::io_context context_{1};
   /// Keeps the thread running during a reload, when it may have no pending I/O.
   std::optional<asio::executor_work_guard<asio::io_context::executor_type>> keeps_running_;
-  tcp::acceptor acceptor_{context_};
-  asio::steady_timer retry_timer_{context_};
+  std::optional<accept_loop> acceptor_;
+  asio::steady_timer poll_timer_{context_};
   const std::shared_ptr<loop_inbox> inbox_{std::make_shared<loop_inbox>(context_)};
   http_connection::pool pool_;
   std::thread thread_;

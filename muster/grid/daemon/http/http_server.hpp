@@ -26,7 +26,7 @@ using http_routes = std::map<std::string, http_handler, std::less<>>;
 using http_service = std::function<void(const std::shared_ptr<http_exchange>&)>;
 
 struct http_options {
-  std::string host;      ///< literal address or name; a name is resolved once, when the server starts
+  std::string host;      ///< an address, or a name, which is resolved once when the server starts
   std::uint16_t port{};  ///< 0 means any free port
   /// If set, the server speaks TLS with a copy of this context's certificate, chain and key.
   ssl_ctx_st* certificate{nullptr};
@@ -75,7 +75,7 @@ class http_server {
 
   /// Prepares for a reload: stops accepting connections and requests, and closes the event streams.
   void begin_hand_over();
-  /// Waits until the open requests are answered, or until `deadline`. Adds the listening socket and the idle
+  /// Waits until the open requests are answered, or until `deadline`. Adds the listening sockets and the idle
   /// connections without TLS to `out`.
   void finish_hand_over(std::chrono::steady_clock::time_point deadline, passed_sockets& out);
 

@@ -323,7 +323,7 @@ TEST_F(http, names_the_address_that_it_cannot_open) {
   ASSERT_FALSE(second);
   EXPECT_EQ(second.error().code, errc::unavailable);
   EXPECT_THAT(second.error().message,
-              HasSubstr("http 127.0.0.1:" + std::to_string(server_->port()) + ": cannot be opened"));
+              HasSubstr("127.0.0.1:" + std::to_string(server_->port()) + " cannot be opened"));
 }
 
 }  // namespace

@@ -24,8 +24,6 @@ class http_socket {
   http_socket& operator=(const http_socket&) = delete;
 
   void open(const transfer_done& done) {
-    boost::system::error_code ignored;
-    socket_.set_option(tcp::no_delay{true}, ignored);
     if (!tls_) return done({}, 0);
     tls_->async_handshake(tls_stream::server, [done](boost::system::error_code failure) { done(failure, 0); });
   }

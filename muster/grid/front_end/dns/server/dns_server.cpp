@@ -1,7 +1,5 @@
 #include "muster/grid/front_end/dns/server/dns_server.hpp"
 
-#include <netinet/in.h>
-#include <sys/socket.h>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/ip/udp.hpp>
@@ -9,14 +7,16 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/write.hpp>
 #include <chrono>
+#include <list>
 #include <optional>
 #include <set>
 #include <thread>
 #include <unordered_map>
 #include <utility>
+#include "muster/grid/daemon/http/accept_loop.hpp"
+#include "muster/grid/daemon/http/asio_sockets.hpp"
 #include "muster/grid/daemon/http/loop_inbox.hpp"
 #include "muster/grid/front_end/dns/server/datagram_batch.hpp"
-#include "muster/os/name_resolver.hpp"
 #include "muster/os/thread_start.hpp"
 
 namespace muster::os {
@@ -28,13 +28,7 @@ using asio::ip::udp;
 using error_code = boost::system::error_code;
 
 constexpr std::size_t dns_streams_max = 512;
-constexpr int datagram_buffer_bytes = 4 << 20;
 constexpr std::chrono::seconds dns_stream_timeout{10};
-
-config::ip_address to_ip_address(const asio::ip::address& address) {
-  return {
-      (address.is_v4() ? asio::ip::make_address_v6(asio::ip::v4_mapped, address.to_v4()) : address.to_v6()).to_bytes()};
-}
 
 /// Calls the handler, and keeps the queries that it postpones. Only the server's thread uses it.
 class dns_dispatcher {
@@ -162,36 +156,17 @@ class dns_stream : public std::enable_shared_from_this<dns_stream> {
 
 class asio_dns_server final : public dns_server {
  public:
-  /// Throws `system_error` if a socket cannot be opened.
-  asio_dns_server(const options& settings, const std::string& numeric_host, handler answer)
+  asio_dns_server(const options& settings, net::listening_sockets sockets, std::vector<file_descriptor> connections,
+                  handler answer)
       : networks_{settings.stream_networks},
         log_{settings.log},
+        port_{sockets.port},
+        acceptor_{context_, std::move(sockets.streams), std::bind_front(&asio_dns_server::start_stream, this)},
         dispatcher_{std::move(answer), settings.waiting_max, log_, context_} {
-    const tcp::endpoint wanted{asio::ip::make_address(numeric_host), settings.port};
-    passed_sockets none;
-    auto& inherited = settings.inherited != nullptr ? *settings.inherited : none;
-    auto listener = inherited.take_bound(SOCK_STREAM, wanted.data(), wanted.size());
-    acceptor_ =
-        listener ? tcp::acceptor{context_, wanted.protocol(), listener.release()} : tcp::acceptor{context_, wanted};
-    port_ = acceptor_.local_endpoint().port();
-    const udp::endpoint own{wanted.address(), port_};
-    auto bound = inherited.take_bound(SOCK_DGRAM, own.data(), own.size());
-    datagrams_ = bound ? udp::socket{context_, own.protocol(), bound.release()} : udp::socket{context_, own};
-    // Enlarge the receive buffer, which holds the queries that arrive during a reload. The kernel's `rmem_max` limits
-    // its size.
-    datagrams_.set_option(udp::socket::receive_buffer_size{datagram_buffer_bytes});
-    for (auto& connection : inherited.take_connections(port_)) {
-      start_stream({context_, wanted.protocol(), connection.release()});
+    for (auto& connection : connections) start_stream(to_asio<tcp::socket>(context_, std::move(connection)));
+    for (auto& socket : sockets.datagrams) {
+      await_datagrams(datagrams_.emplace_back(to_asio<udp::socket>(context_, std::move(socket))));
     }
-    if (wanted.address().is_unspecified()) {
-      // Have the kernel report each query's destination address, because the reply must be sent from that address.
-      const int on = 1;
-      const bool is_short = wanted.address().is_v4();
-      ::setsockopt(datagrams_.native_handle(), is_short ? IPPROTO_IP : IPPROTO_IPV6,
-                   is_short ? IP_PKTINFO : IPV6_RECVPKTINFO, &on, sizeof on);
-    }
-    accept();
-    await_datagrams();
     thread_ = os::start_thread<std::jthread>("dns", [this] { context_.run(); });
   }
   ~asio_dns_server() override { context_.stop(); }
@@ -200,37 +175,23 @@ class asio_dns_server final : public dns_server {
 
   void hand_over(std::chrono::steady_clock::time_point deadline, passed_sockets& out) override {
     asio::post(context_, [this, deadline] {
-      error_code ignored;
-      streams_.handed_over.emplace().emplace_back(acceptor_.release(ignored));
+      streams_.handed_over = acceptor_.release();
       for (auto* stream : streams_.open) stream->hand_over_if_idle();
       await_answers(deadline);
     });
     thread_.join();
-    out.add(file_descriptor{datagrams_.release()});
-    for (auto& socket : *streams_.handed_over) out.add(std::move(socket));
+    for (auto& socket : datagrams_) streams_.handed_over->emplace_back(socket.release());
+    out.add(*std::move(streams_.handed_over));
   }
 
  private:
   /// Stops the thread once all queries are answered, or at the deadline. Pauses before the first check, because a
   /// connection may have been accepted but not yet started.
   void await_answers(std::chrono::steady_clock::time_point deadline) {
-    retry_timer_.expires_after(std::chrono::milliseconds{2});
-    retry_timer_.async_wait([this, deadline](error_code) {
+    poll_timer_.expires_after(std::chrono::milliseconds{2});
+    poll_timer_.async_wait([this, deadline](error_code) {
       const bool is_done = streams_.open.empty() && !dispatcher_.has_waiting();
       is_done || std::chrono::steady_clock::now() >= deadline ? context_.stop() : await_answers(deadline);
-    });
-  }
-
-  void accept() {
-    if (streams_.handed_over) return;
-    acceptor_.async_accept([this](error_code failure, tcp::socket socket) {
-      if (failure && !streams_.handed_over) {
-        // Pause before accepting again, because the process has most likely run out of file descriptors.
-        retry_timer_.expires_after(std::chrono::milliseconds{100});
-        return retry_timer_.async_wait([this](error_code) { accept(); });
-      }
-      start_stream(std::move(socket));
-      accept();
     });
   }
 
@@ -242,41 +203,41 @@ class asio_dns_server final : public dns_server {
     std::make_shared<dns_stream>(std::move(socket), sender, dispatcher_, streams_)->await_query();
   }
 
-  void await_datagrams() {
-    datagrams_.async_wait(udp::socket::wait_read, [this](error_code) {
+  void await_datagrams(udp::socket& socket) {
+    socket.async_wait(udp::socket::wait_read, [this, &socket](error_code) {
       if (streams_.handed_over) return;
       constexpr int batches_max = 16;  // a limit, so that UDP cannot starve the TCP connections
-      for (int count = 0; count < batches_max && answer_datagrams();) ++count;
-      await_datagrams();
+      for (int count = 0; count < batches_max && answer_datagrams(socket.native_handle());) ++count;
+      await_datagrams(socket);
     });
   }
 
-  bool answer_datagrams() {
-    const auto count = batch_.receive(datagrams_.native_handle());
+  bool answer_datagrams(int socket) {
+    const auto count = batch_.receive(socket);
     is_in_batch_ = true;
     for (std::size_t i = 0; i < count; ++i) {
       const auto& path = batch_.path(i);
       dispatcher_.dispatch(batch_.query(i), to_ip_address(path.sender.address()), /*is_stream=*/false,
-                           [this, path](bytes reply) {
+                           [this, path, socket](bytes reply) {
                              batch_.add_reply(path, std::move(reply));
-                             if (!is_in_batch_) batch_.send_replies(datagrams_.native_handle());
+                             if (!is_in_batch_) batch_.send_replies(socket);
                            });
     }
     is_in_batch_ = false;
-    batch_.send_replies(datagrams_.native_handle());
+    batch_.send_replies(socket);
     return count != 0;
   }
 
   const std::vector<config::ip_network> networks_;
   full_port_log log_;
-  std::uint16_t port_{0};
+  const std::uint16_t port_;
   stream_pool streams_;
   datagram_batch batch_;
   bool is_in_batch_{false};
   asio::io_context context_{1};
-  tcp::acceptor acceptor_{context_};
-  udp::socket datagrams_{context_};
-  asio::steady_timer retry_timer_{context_};
+  accept_loop acceptor_;
+  std::list<udp::socket> datagrams_;
+  asio::steady_timer poll_timer_{context_};
   dns_dispatcher dispatcher_;  ///< holds sockets, so it must be destroyed before `context_`
   std::jthread thread_;
 };
@@ -284,16 +245,12 @@ class asio_dns_server final : public dns_server {
 }  // namespace
 
 result<std::unique_ptr<dns_server>> dns_server::start(const options& settings, handler answer) {
-  const auto hosts = addresses_of(settings.host);
-  if (!hosts) {
-    return fail(errc::unavailable, "{}:{} cannot be opened ({})", settings.host, settings.port, hosts.error().message);
-  }
-  try {
-    return std::make_unique<asio_dns_server>(settings, hosts->front(), std::move(answer));
-  } catch (const boost::system::system_error& failure) {
-    return fail(errc::unavailable, "{}:{} cannot be opened ({})", settings.host, settings.port,
-                failure.code().message());
-  }
+  passed_sockets none;
+  auto& inherited = settings.inherited != nullptr ? *settings.inherited : none;
+  auto opened = inherited.listen(settings.host, settings.port, net::protocols::tcp_and_udp);
+  if (!opened) return fail(opened.error());
+  auto connections = inherited.take_connections(opened->port);
+  return std::make_unique<asio_dns_server>(settings, *std::move(opened), std::move(connections), std::move(answer));
 }
 
 }  // namespace muster::os

@@ -26,13 +26,8 @@ class dns_sockets : public ::testing::Test {
       waiting_.set_value(std::move(reply));
       return bytes_of("ignored");
     };
-    // The port that is free for TCP may be in use for UDP.
-    for (int attempt = 0; attempt < 10 && !server_; ++attempt) {
-      auto started =
-          dns_server::start({"127.0.0.1", 0, {*config::parse_ip_network("127.0.0.1")}, /*waiting_max=*/1}, answer);
-      if (started) server_ = *std::move(started);
-    }
-    ASSERT_TRUE(server_);
+    server_ = dns_server::start({"127.0.0.1", 0, {*config::parse_ip_network("127.0.0.1")}, /*waiting_max=*/1}, answer)
+                  .value();
     datagrams_.connect({boost::asio::ip::address_v4::loopback(), server_->port()});
     stream_.connect({boost::asio::ip::address_v4::loopback(), server_->port()});
   }
