@@ -149,7 +149,12 @@ reply content_of(const zone_name& name, record_type type, const services::view& 
     case kind::foreign: return {response_code::refused};
     case kind::reverse: return names_of_address(name.address, view, settings);
     case kind::missing: break;
-    case kind::apex: records.add({record_type::soa, name.domain}); break;
+    case kind::apex:
+      records.add({record_type::soa, name.domain});
+      records.add({record_type::ns, fmt::format("{}.{}", name_server_label, name.domain),
+                   config::parse_ip_address(settings.dns.host)});
+      break;
+    case kind::name_server: records.add_host(settings.dns.host); break;
     case kind::branch: records.exists = true; break;
     case kind::address: records.add_address(name.address); break;
     case kind::service: add_service(records, name, type, view, settings); break;

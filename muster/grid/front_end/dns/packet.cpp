@@ -10,6 +10,8 @@
 
 #include <ldns/ldns.h>
 
+#include <fmt/format.h>
+
 #include "muster/base/invariant.hpp"
 #include "muster/grid/front_end/dns/zone.hpp"
 
@@ -29,7 +31,7 @@ std::vector<ldns_rdf*> fields_of(const record& content, std::uint32_t ttl_s) {
     case record_type::srv:
       return {short_field(1), short_field(content.weight), short_field(content.port), name_field(content.target)};
     case record_type::soa:
-      return {name_field("ns." + content.target),
+      return {name_field(fmt::format("{}.{}", name_server_label, content.target)),
               name_field("hostmaster." + content.target),
               long_field(1),
               long_field(hour_s),
@@ -75,7 +77,7 @@ std::size_t answer_bytes(const record& one) {
 struct sections {
   std::span<const std::string> aliases{};
   std::vector<const record*> answers{};
-  std::vector<const record*> additional{};  ///< the SRV records whose targets' addresses are added
+  std::vector<const record*> additional{};  ///< the SRV and NS records whose targets' addresses are added
   bool has_authority{false};
   bool is_cut{false};
 };
@@ -156,7 +158,7 @@ void select_additional(sections& chosen, std::size_t room_bytes) {
   std::set<std::string_view> targets;
   for (const auto* one : chosen.answers) {
     if (chosen.additional.size() == room_bytes / record_bytes_min) return;
-    if (one->type != record_type::srv || !one->address) continue;
+    if (one->target.empty() || !one->address) continue;
     if (targets.insert(one->target).second) chosen.additional.push_back(one);
   }
 }

@@ -13,7 +13,7 @@
 /// Reads and writes DNS messages with the library ldns.
 namespace muster::dns {
 
-enum class record_type : std::uint16_t { a = 1, cname = 5, soa = 6, ptr = 12, aaaa = 28, srv = 33, any = 255 };
+enum class record_type : std::uint16_t { a = 1, ns = 2, cname = 5, soa = 6, ptr = 12, aaaa = 28, srv = 33, any = 255 };
 enum class response_code : std::uint8_t {
   no_error,
   format_error,
@@ -43,8 +43,8 @@ struct question {
 struct record {
   record_type type{};
   std::string target{};  ///< a name: the record's value, or for an SOA its zone
-  /// The value of an A or AAAA record. For an SRV record it is the target's address, which goes into the additional
-  /// section.
+  /// The value of an A or AAAA record. For an SRV or NS record it is the target's address, which goes into the
+  /// additional section.
   std::optional<config::ip_address> address{};
   std::uint16_t port{0};
   std::uint16_t weight{0};

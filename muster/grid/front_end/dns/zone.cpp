@@ -46,6 +46,7 @@ zone_name interpret(std::string_view name, const config::service_settings& setti
                                                                     : "";
   if (domain.empty()) return {};
   if (rest.empty()) return {apex, domain};
+  if (rest == name_server_label) return {name_server, domain};
   if (rest == "dc") return {branch, domain};
   if (!take_suffix(rest, settings.datacenter + ".dc")) take_suffix(rest, settings.datacenter);
   std::string port;

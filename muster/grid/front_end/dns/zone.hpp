@@ -11,12 +11,16 @@
 /// What the names of Muster's zones mean (docs/reference/dns.md).
 namespace muster::dns {
 
+/// The label of the name server, as in `ns.consul`.
+inline constexpr std::string_view name_server_label = "ns";
+
 struct zone_name {
   enum class kind : std::uint8_t {
     foreign,  ///< the name is outside Muster's DNS zones
     missing,
     apex,
-    branch,  ///< the name has no records, but its subdomains do
+    name_server,  ///< the name in the zone's NS and SOA records
+    branch,       ///< the name has no records, but its subdomains do
     address,
     service,
     node,

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <chrono>
 #include <utility>
+#include "muster/net/cluster_address.hpp"
+#include "muster/net/sockets.hpp"
 #include "muster/os/entropy.hpp"
 
 namespace muster::dns {
@@ -12,12 +14,26 @@ namespace {
 constexpr duration dns_wait_max = std::chrono::seconds{3};
 constexpr duration dns_wake_interval = std::chrono::milliseconds{100};
 
+/// Replaces the DNS server's host with one IP address at which it answers, for the zone's name server.
+config::service_settings with_own_address(config::service_settings settings) {
+  auto& host = settings.dns.host;
+  if (host.empty()) return settings;
+  host = net::listening_addresses(host).value_or(std::vector{host}).front();
+  if (!net::is_wildcard(host)) return settings;
+  // Prefer an agent's published address, because other machines are known to reach that one.
+  const auto& published = settings.position.address;
+  const bool is_served = !published.empty() && (host.contains(':') || !published.contains(':'));
+  const auto own = is_served ? std::vector{published} : net::interface_addresses(host);
+  if (!own.empty()) host = own.front();
+  return settings;
+}
+
 }  // namespace
 
 dns_front_end::dns_front_end(const config::service_settings& settings, ports backend)
     : backend_{std::move(backend)},
-      immediate_responder_{settings, os::entropy_seed()},
-      deferred_responder_{settings, os::entropy_seed()} {
+      immediate_responder_{with_own_address(settings), os::entropy_seed()},
+      deferred_responder_{with_own_address(settings), os::entropy_seed()} {
   strand_.at_turn_end([this] { turn(); });
 }
 
