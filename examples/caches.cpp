@@ -73,7 +73,7 @@ void use_caches(const muster::node& node, const muster::topic<clear>& clearings)
 
 int main(int argc, char** argv) {
   muster::node node{argc, argv};
-  const muster::topic<clear> clearings{node.receptionist(), "clearings"};
+  const muster::topic<clear> clearings{node, "clearings"};
   if (node.arguments() == std::vector<std::string>{"serve"}) {
     node.spawn<cache>("cache", clearings);  // the clients find this actor by `cache_path`
     return node.run();

@@ -76,7 +76,7 @@ int main(int argc, char** argv) try {
   const muster::node node{argc, argv, {.keep_majority = true}};
   const std::string file{node.arguments().empty() ? "carts.db" : node.arguments().front()};
   query(file, "CREATE TABLE IF NOT EXISTS items (cart TEXT, position INT, name TEXT, PRIMARY KEY (cart, position))");
-  const muster::entities<add_item> carts{node.system(), node.cluster(), "cart", {.members_min = 2}};
+  const muster::entities<add_item> carts{node, "cart", {.members_min = 2}};
   carts.host<cart>(file);  // constructs each cart as `cart(key, file)`
   print_line("the carts are in {}", file);
 

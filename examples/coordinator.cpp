@@ -66,8 +66,7 @@ int main(int argc, char** argv) {
   muster::node node{argc, argv, {.keep_majority = true, .holds_readiness = true}};
   // With `members_min`, the coordinator starts only after two nodes have met. Otherwise a new node that cannot reach
   // the others would run a second coordinator.
-  const muster::cluster::singleton tickets{
-      node.system(), node.cluster(), node.receptionist(), coordinator_key, {.members_min = 2}};
+  const muster::cluster::singleton tickets{node, coordinator_key, {.members_min = 2}};
   tickets.host<coordinator>(node.name());
   node.spawn<client>("client", tickets.ref());
   return node.run();

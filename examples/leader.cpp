@@ -32,7 +32,7 @@ const muster::cluster_key<who_leads> leader_key{"leader"};
 
 int main(int argc, char** argv) {
   muster::node node{argc, argv, {.properties = {{"cluster.name", "examples"}}}};
-  const muster::cluster::singleton lead{node.system(), node.cluster(), node.receptionist(), leader_key};
+  const muster::cluster::singleton lead{node, leader_key};
   lead.host<leader>(node.name());
   return node.run();
 }

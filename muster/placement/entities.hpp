@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "muster/placement/region.hpp"
+#include "muster/receptionist/service_host.hpp"
 
 namespace muster {
 
@@ -16,8 +17,8 @@ namespace muster {
 /// stops when it is idle. With the cluster option `keep_majority`, a key never has two actors at the same time. Without
 /// it, each side of a partition may run its own actor for the key.
 ///
-///     const muster::entities<cart_message> carts{system, cluster, "cart"};   // on each node that uses or runs carts
-///     carts.host<cart>(database);                                            // on each node that runs carts
+///     const muster::entities<cart_message> carts{node, "cart"};   // on each node that uses or runs carts
+///     carts.host<cart>(database);                                 // on each node that runs carts
 ///     carts.tell("4711", add_item{"tea"});
 ///
 /// This is a small handle: copy it, and use it on any thread. Destroying the handle does not stop any actor. See
@@ -26,6 +27,9 @@ template <typename T>
 class entities {
  public:
   /// Throws `refused` for an invalid name or option, or if the system has entities of this name already.
+  entities(const service_host& node, std::string_view name, const placement_options& options = {})
+      : entities{node.system(), node.cluster(), name, options} {}
+  /// The same, for a program that has called `cluster::join` itself.
   entities(actor_system& system, const std::shared_ptr<cluster::node>& cluster_node, std::string_view name,
            const placement_options& options = {})
       : region_{system, cluster_node, placement::layout::entities,

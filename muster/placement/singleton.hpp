@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "muster/placement/region.hpp"
-#include "muster/receptionist/receptionist.hpp"
+#include "muster/receptionist/service_host.hpp"
 
 namespace muster::cluster {
 
@@ -15,7 +15,7 @@ namespace muster::cluster {
 /// running actor is registered with the receptionist under the singleton's service key.
 ///
 ///     // On each node that uses or runs the actor:
-///     const muster::cluster::singleton tickets{system, cluster, services, ticket_key};
+///     const muster::cluster::singleton tickets{node, ticket_key};
 ///     tickets.host<ticket_office>(database);   // only on the nodes that may run it
 ///     tickets.tell(ticket_request{reply_to});
 ///
@@ -24,8 +24,11 @@ namespace muster::cluster {
 template <typename T>
 class singleton {
  public:
-  /// Throws `refused` for an invalid option, for a key that is not a valid actor name, or if `system` already has a
+  /// Throws `refused` for an invalid option, for a key that is not a valid actor name, or if the node already has a
   /// singleton with this key.
+  singleton(const service_host& own_node, const service_key<T>& key, const placement_options& options = {})
+      : singleton{own_node.system(), own_node.cluster(), own_node.receptionist(), key, options} {}
+  /// The same, for a program that has called `cluster::join` itself.
   singleton(actor_system& system, const std::shared_ptr<node>& cluster_node, receptionist::handle services,
             const service_key<T>& key, const placement_options& options = {})
       : region_{system,   cluster_node, placement::layout::singleton,

@@ -12,7 +12,7 @@
 #include "muster/actor/room.hpp"
 #include "muster/message/required.hpp"
 #include "muster/receptionist/early_messages.hpp"
-#include "muster/receptionist/receptionist.hpp"
+#include "muster/receptionist/service_host.hpp"
 #include "muster/routing/local_topics.hpp"
 
 namespace muster {
@@ -20,7 +20,7 @@ namespace muster {
 /// Publishes messages to all subscribers in the cluster, and sends each message only once to each node that has
 /// subscribers. A subscriber gets each message at most once, and gets the messages of one publisher in order.
 ///
-///     muster::topic<price> prices{receptionist, "prices"};
+///     muster::topic<price> prices{node, "prices"};
 ///     auto subscribed = prices.subscribe(ticker);
 ///     prices.publish(price{...});
 ///
@@ -30,6 +30,8 @@ template <std::copy_constructible T>
 class topic {
  public:
   /// Creates a handle to the topic `name`. Throws `refused` unless the name has 1 to 256 bytes.
+  topic(const service_host& node, std::string_view name) : topic{node.receptionist(), name} {}
+  /// The same, for a program that has started the receptionist itself.
   topic(const receptionist::handle& services, std::string_view name)
       : key_{routing::relay_key(name)},
         id_{std::string{name}, message_name<T>},

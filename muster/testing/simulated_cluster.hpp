@@ -14,6 +14,7 @@
 #include "muster/actor/test_system.hpp"
 #include "muster/cluster/node.hpp"
 #include "muster/cluster/test_transport.hpp"
+#include "muster/receptionist/service_host.hpp"
 #include "muster/testing/process_executor.hpp"
 
 namespace muster::testing {
@@ -22,6 +23,10 @@ namespace muster::testing {
 struct simulated_node {
   simulated_node(std::string node_name, std::shared_ptr<sim::process_executor> runs_on)
       : name{std::move(node_name)}, executor{std::move(runs_on)}, system{name, {.runs_on = executor, .log = &log}} {}
+
+  /// Lets a test use this node where a program uses its `muster::node`, such as to make a singleton, entities or a
+  /// topic. Starts the receptionist unless it runs already.
+  operator service_host() { return {system, cluster}; }  // NOLINT(google-explicit-constructor): stands in for a node
 
   const std::string name;  ///< also the node's network address
   recording_log log;
