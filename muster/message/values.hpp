@@ -157,6 +157,34 @@ concept packed_numbers = std::endian::native == std::endian::little && requires(
   value.resize(std::size_t{1});
 } && (kind_of<typename T::value_type>() == kind::number || kind_of<typename T::value_type>() == kind::real);
 
+/// The encoded size of a *flat* T: a number, or a small aggregate of flat members. For any other type, the result is
+/// at least `not_flat`, which is the size of the smallest block whose length needs more than one byte.
+inline constexpr std::size_t not_flat = 256;
+template <typename T>
+[[nodiscard]] consteval std::size_t flat_bytes() {
+  using enum kind;
+  if constexpr (constexpr kind value_kind = kind_of<T>(); value_kind == aggregate) {
+    return []<std::size_t... I>(std::index_sequence<I...>) {
+      return (std::size_t{1} + ... + flat_bytes<member_type<I, T>>());
+    }(std::make_index_sequence<member_count<T>>{});
+  } else {
+    const bool is_number =
+        value_kind == boolean || value_kind == number || value_kind == real || value_kind == enumerator;
+    return is_number && std::endian::native == std::endian::little ? sizeof(T) : not_flat;
+  }
+}
+
+/// Writes the same bytes as `put` to `out`, and advances `out`.
+template <typename T>
+void put_flat(std::uint8_t*& out, const T& value) noexcept {
+  if constexpr (kind_of<T>() == kind::aggregate) {
+    *out++ = static_cast<std::uint8_t>(flat_bytes<T>() - 1);
+    for_each_member(value, [&](const auto& member) { put_flat(out, member); });
+  } else {
+    std::memcpy(std::exchange(out, out + sizeof(T)), &value, sizeof(T));
+  }
+}
+
 /// Replaces the items of a container. `add_item` reads and adds one item, whose encoding begins with a `First`.
 template <encoding Encoding, typename First, typename T, typename AddItem>
 void read_items(reader& from, T& value, const AddItem& add_item) {
@@ -370,6 +398,13 @@ void put(writer& into, const T& value) {
     into.size(value.size());
     if constexpr (packed_numbers<T>) {
       into.raw({reinterpret_cast<const std::uint8_t*>(value.data()), value.size() * sizeof(typename T::value_type)});
+    } else if constexpr (Encoding == encoding::message && flat_bytes<typename T::value_type>() < not_flat) {
+      // The first item takes the usual way, which checks how deeply it is nested.
+      auto item = value.begin();
+      if (item == value.end()) return;
+      put<Encoding, typename T::value_type>(into, *item);
+      std::uint8_t* out = into.extend((value.size() - 1) * flat_bytes<typename T::value_type>());
+      for (const auto end = value.end(); ++item != end;) put_flat<typename T::value_type>(out, *item);
     } else {
       for (const auto& item : value) put<Encoding, typename T::value_type>(into, item);
     }

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
+#include <deque>
 #include <functional>
 #include <memory>
 
@@ -195,6 +196,60 @@ TEST(sendable_messages, need_a_name_and_serialisable_members) {
   EXPECT_FALSE(sendable<with_steady_time>) << "steady time has no meaning on another machine";
   EXPECT_FALSE(sendable<with_base>);
   EXPECT_FALSE(sendable<with_function>);
+}
+
+struct measurement {
+  bool is_valid{false};
+  colour paint{};
+  point place{};
+  float level{0};
+  std::uint16_t sensor{0};
+  double time{0};
+};
+
+template <typename Items>
+bytes encode_one_by_one(const Items& items) {
+  writer into;
+  into.size(items.size());
+  for (const auto& item : items) write<typename Items::value_type>(into, item);
+  return std::move(into).take();
+}
+
+template <typename Items>
+bytes encode_together(const Items& items) {
+  writer into;
+  write(into, items);
+  return std::move(into).take();
+}
+
+RC_GTEST_PROP(a_sequence_of_small_structs, has_the_same_bytes_as_its_items_one_by_one, ()) {
+  static_assert(flat_bytes<measurement>() < not_flat, "all items but the first are written without the writer");
+  const auto items = any_vector<measurement>(
+      [] { return measurement{any<bool>(), any_colour(), any_point(), 0.5F, any<std::uint16_t>(), any_real()}; });
+  RC_ASSERT(encode_together(items) == encode_one_by_one(items));
+  RC_ASSERT(encode_together(std::deque<measurement>(items.begin(), items.end())) == encode_one_by_one(items));
+}
+
+TEST(a_sequence_of_small_structs, has_the_right_lengths_on_both_sides_of_the_limit_of_a_short_length) {
+  struct of_63_bytes {
+    double a, b, c, d, e, f, g;
+    std::int32_t h;
+    std::int16_t i;
+  };
+  struct with_short_length {
+    of_63_bytes a, b, c, d;
+    std::int16_t last;
+  };
+  struct with_long_length {
+    of_63_bytes a, b, c, d;
+    std::int16_t next;
+    bool last;
+  };
+  static_assert(flat_bytes<with_short_length>() == 255);
+  const std::vector<with_short_length> shorter(3);
+  const std::vector<with_long_length> longer(3);
+  EXPECT_EQ(encode_together(shorter), encode_one_by_one(shorter));
+  EXPECT_EQ(encode_together(longer), encode_one_by_one(longer));
 }
 
 TEST(sendable_messages, of_a_variant_use_the_name_and_content_of_the_held_alternative) {

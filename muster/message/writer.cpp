@@ -52,15 +52,25 @@ void writer::string(std::string_view text) {
   raw({reinterpret_cast<const std::uint8_t*>(text.data()), text.size()});
 }
 
-void writer::raw(byte_view content) {
-  if (content.size() > out_.capacity()) {
+inline void writer::prepare_for(std::size_t size_bytes) {
+  if (size_bytes > out_.capacity()) {
     // Leave room behind a large value. Otherwise the next member, however small, would reallocate and copy that value.
     constexpr std::size_t spare_bytes = 512;
-    bytes larger = cluster::buffer_cache::take(out_.size() + content.size() + spare_bytes);
+    bytes larger = cluster::buffer_cache::take(out_.size() + size_bytes + spare_bytes);
     larger.assign(out_.begin(), out_.end());
     out_ = std::move(larger);
   }
+}
+
+void writer::raw(byte_view content) {
+  prepare_for(content.size());
   out_.insert(out_.end(), content.begin(), content.end());
+}
+
+std::uint8_t* writer::extend(std::size_t size_bytes) {
+  prepare_for(size_bytes);
+  out_.resize(out_.size() + size_bytes);
+  return out_.data() + (out_.size() - size_bytes);
 }
 
 writer::block::block(writer& into) : into_{into}, begin_{into.out_.size()} {

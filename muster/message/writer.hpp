@@ -40,6 +40,8 @@ class writer {
   void string(std::string_view text);
   /// Appends bytes without a length prefix.
   void raw(byte_view content);
+  /// Appends `size_bytes` zeros, for the caller to overwrite before the next call.
+  [[nodiscard]] std::uint8_t* extend(std::size_t size_bytes);
 
   /// Puts a length prefix before the bytes that are written while this object exists. The length lets a reader skip
   /// members that it does not know.
@@ -64,6 +66,8 @@ class writer {
   [[nodiscard]] bytes take() && { return std::move(out_); }
 
  private:
+  void prepare_for(std::size_t size_bytes);
+
   bytes out_;
   std::size_t depth_{0};
   bool failed_{false};
