@@ -323,7 +323,7 @@ void dispatcher::flush_queue(state& locked, message_queue& queue, message_queue&
 }
 
 bool dispatcher::is_needed(const holder& host, const waiting_message& entry) noexcept {
-  if (entry.was_local && host.node == nullptr) return true;
+  if ((entry.was_local && host.node == nullptr) || host.needed_depth == kept_key::all_messages) return true;
   return host.needed_depth != 0 && depth_of(*entry.item) >= host.needed_depth;
 }
 

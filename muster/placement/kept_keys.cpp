@@ -6,7 +6,9 @@
 namespace muster::placement {
 
 kept_keys sorted(std::vector<kept_key> keys) {
-  const auto rank = [](const kept_key& key) { return std::tuple{key.hash, key.needed_depth == 0, key.needed_depth}; };
+  const auto rank = [](const kept_key& key) {
+    return std::tuple{key.hash, key.needed_depth != kept_key::all_messages, key.needed_depth == 0, key.needed_depth};
+  };
   std::sort(keys.begin(), keys.end(), [&](const kept_key& a, const kept_key& b) { return rank(a) < rank(b); });
   const auto has_same_hash = [](const kept_key& a, const kept_key& b) { return a.hash == b.hash; };
   keys.erase(std::unique(keys.begin(), keys.end(), has_same_hash), keys.end());

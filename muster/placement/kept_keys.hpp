@@ -12,6 +12,8 @@ namespace muster::placement {
 /// docs/internals/protocols/placement.md.
 struct kept_key {
   static constexpr std::size_t encoded_bytes = 5;
+  /// As a `needed_depth`: the actor needs all of its messages, because any of them may end a wait for a promise.
+  static constexpr std::uint8_t all_messages = UINT8_MAX;
 
   key_hash hash{0};
   /// The minimum nesting depth (`request_record::depth`) of the asks that the actor still serves, because its own work
