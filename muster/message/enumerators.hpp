@@ -40,13 +40,18 @@ class enumerators {
       return true;
     } else {
       if (!is_scanned(value)) return has_fixed_type<E>;
-      return (has_fixed_type<E> && !scanned.has_any) || scanned.is_enumerator[static_cast<std::size_t>(value - first)];
+      return (has_fixed_type<E> && !scanned.has_any) || name_hash_of(value) != 0;
     }
+  }
+  /// Returns a hash of the unqualified name of the enumerator with this value, or 0 if there is none. The hash is part
+  /// of the wire format, and does not depend on the compiler. `is_scanned(value)` must be true.
+  [[nodiscard]] static constexpr std::uint32_t name_hash_of(std::int64_t value) noexcept {
+    return scanned.name_hashes[static_cast<std::size_t>(value - first)];
   }
 
  private:
   struct table {
-    std::array<bool, count> is_enumerator{};
+    std::array<std::uint32_t, count> name_hashes{};
     bool has_any{false};
   };
 
@@ -81,6 +86,13 @@ class enumerators {
     return false;
   }
 
+  /// The hash function FNV-1a (Fowler, Noll and Vo), with the lowest bit set so that the result is never 0.
+  static constexpr std::uint32_t hash_of(std::string_view name) {
+    std::uint32_t hash = 0x811c9dc5U;
+    for (const char c : name) hash = (hash ^ static_cast<std::uint8_t>(c)) * 0x01000193U;
+    return hash | 1U;
+  }
+
   static constexpr table scan(std::string_view rest, const std::array<bool, count>& was_cast) {
     table out;
     constexpr std::string_view marker = "Values = ";
@@ -94,8 +106,9 @@ class enumerators {
       const char c = rest[i];
       const bool ends_list = depth == 0 && (c == '}' || c == '>');
       if (ends_list || (depth == 0 && c == ',')) {
-        out.is_enumerator[index] = was_cast[index] && is_name(rest.substr(begin, i - begin));
-        out.has_any = out.has_any || out.is_enumerator[index];
+        const std::string_view text = rest.substr(begin, i - begin);
+        if (was_cast[index] && is_name(text)) out.name_hashes[index] = hash_of(text.substr(text.rfind(':') + 1));
+        out.has_any = out.has_any || out.name_hashes[index] != 0;
         ++index;
         begin = i + 2;  // skips ", "
       } else if (c == '<' || c == '(' || c == '{') {

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <algorithm>
+#include <cstdint>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -7,19 +9,23 @@
 #include <vector>
 
 #include "muster/cluster/shape.hpp"
+#include "muster/message/enumerators.hpp"
 #include "muster/message/kinds.hpp"
 
 /// Builds the *shape* of a type: a text that describes its encoding (cluster/shape.hpp). Types with the same encoding
-/// have the same shape.
+/// have the same letters, and differ only in their notes.
 namespace muster::message {
 
 struct shape_writer {
   using describer = void (*)(shape_writer&);
   std::string text{};
   std::vector<describer> open_blocks{};
+  std::size_t note_bytes{0};  ///< how much of `text` is notes
 
-  [[nodiscard]] bool is_full() const noexcept { return text.size() >= cluster::shape_bytes_max; }
+  [[nodiscard]] bool is_full() const noexcept { return text.size() >= cluster::shape_bytes_max + note_bytes; }
   void add_block(describer content);
+  /// Adds a note about the last letter, if there is room. No enumerator has the `subject` 0, which stands for a unit.
+  void add_note(std::uint32_t subject, std::intmax_t value, std::intmax_t divisor = 1);
 };
 
 /// The types that `codec<T>` writes, as a `std::tuple`. Specialise it for each codec of this library. The default,
@@ -65,14 +71,19 @@ template <encoding Encoding, typename T>
 void describe(shape_writer& out) {  // NOLINT(misc-no-recursion): see `is_full` and `open_blocks`
   if (out.is_full()) return;
   constexpr kind value_kind = kind_of<T>();
-  if constexpr (value_kind == kind::enumerator && Encoding == encoding::slice) {
-    out.text += 'e';
-  } else if constexpr (value_kind == kind::boolean || value_kind == kind::number || value_kind == kind::enumerator) {
+  if constexpr (value_kind == kind::enumerator) {
+    out.text += Encoding == encoding::slice ? 'e' : static_cast<char>('0' + std::min(sizeof(T), std::size_t{8}));
+    for (std::int64_t value = enumerators<T>::first; enumerators<T>::is_scanned(value); ++value) {
+      // The low byte identifies a scanned value, also if the platforms disagree on whether `char` is signed.
+      if (const std::uint32_t name = enumerators<T>::name_hash_of(value)) out.add_note(name, value & 0xff);
+    }
+  } else if constexpr (value_kind == kind::boolean || value_kind == kind::number) {
     out.text += sizeof(T) < 8 ? static_cast<char>('0' + sizeof(T)) : '8';
   } else if constexpr (value_kind == kind::real) {
     out.text += sizeof(T) == 4 ? 'f' : 'd';
   } else if constexpr (value_kind == kind::duration || value_kind == kind::time_point) {
     out.text += std::is_floating_point_v<typename T::rep> ? 'd' : '8';
+    out.add_note(/*subject=*/0, T::period::num, T::period::den);
   } else if constexpr (value_kind == kind::actor_ref || value_kind == kind::any_ref) {
     out.text += 'r';
   } else if constexpr (value_kind == kind::strong) {
@@ -110,7 +121,7 @@ template <typename T>
 [[nodiscard]] std::string shape_of() {
   shape_writer out;
   describe<encoding::message, T>(out);
-  if (out.is_full()) out.text.resize(cluster::shape_bytes_max);
+  if (out.is_full()) out.text.resize(cluster::shape_bytes_max + out.note_bytes);
   return std::move(out.text);
 }
 

@@ -6,6 +6,8 @@
 #include <set>
 
 #include "muster/cluster/test_cluster.hpp"
+#include "muster/cluster/wire/shape_notice.hpp"
+#include "muster/links/batch.hpp"
 #include "muster/message/inbound.hpp"
 
 namespace muster::message::shape_tests {
@@ -47,6 +49,20 @@ struct labelled_tree {
 };
 enum class colour : std::int32_t { red };
 
+namespace before {
+enum class action { charge, refund };
+enum plain { low, high };
+enum class letter : char { a = 'a', b = 'b' };
+}  // namespace before
+namespace after {
+enum class appended { charge, refund, erase };
+enum class renamed { pay, refund };
+enum class inserted { charge, hold, refund };
+enum class swapped { refund, charge };
+enum plain { low, middle, high };
+enum class letter : char { a = 'a', b = 'c' };
+}  // namespace after
+
 template <typename A, typename B>
 bool fit() {
   const bool fits = cluster::shapes_fit(shape_of<A>(), shape_of<B>());
@@ -81,6 +97,44 @@ TEST(a_shape, does_not_fit_if_a_member_is_retyped_moved_or_removed) {
   EXPECT_FALSE((fit<two<one<int>, int>, two<two<int, int>, bool>>()));
   EXPECT_FALSE((fit<one<std::vector<int>>, one<std::vector<std::pair<int, int>>>>()));
   EXPECT_FALSE((fit<one<std::variant<int, bool>>, one<std::variant<bool, int>>>()));
+}
+
+TEST(a_shape, does_not_fit_if_an_enumerator_is_renumbered) {
+  EXPECT_TRUE((fit<one<before::action>, one<after::appended>>()));
+  EXPECT_TRUE((fit<one<before::action>, one<after::renamed>>()));
+  EXPECT_FALSE((fit<one<before::action>, one<after::inserted>>()));
+  EXPECT_FALSE((fit<one<before::plain>, one<after::plain>>()));
+  EXPECT_FALSE((fit<one<before::letter>, one<after::letter>>()));
+  EXPECT_FALSE(
+      (fit<two<one<int>, std::vector<before::action>>, two<two<int, after::inserted>, std::vector<after::swapped>>>()));
+  EXPECT_TRUE((fit<two<one<int>, before::action>, two<two<int, after::inserted>, before::action>>()));
+}
+
+TEST(a_shape, does_not_fit_if_a_unit_has_changed) {
+  using namespace std::chrono;
+  EXPECT_FALSE((fit<one<seconds>, one<milliseconds>>()));
+  EXPECT_FALSE((fit<one<std::optional<minutes>>, one<std::optional<hours>>>()));
+  EXPECT_FALSE((fit<one<sys_seconds>, one<sys_time<milliseconds>>>()));
+  EXPECT_FALSE((fit<one<std::chrono::duration<double>>, one<std::chrono::duration<double, std::milli>>>()));
+  EXPECT_TRUE((fit<one<seconds>, one<std::chrono::duration<std::int32_t, std::ratio<2, 2>>>>()));
+}
+
+TEST(a_shape, has_the_same_notes_with_every_compiler) {
+  EXPECT_EQ(shape_of<before::action>(), "4#c0ca2371=0;#32eb045f=1;");
+  EXPECT_EQ(shape_of<before::plain>(), "4#4f516a81=0;#3dddb9fd=1;");
+  EXPECT_EQ(shape_of<before::letter>(), "1#e40c292d=97;#e70c2de5=98;");
+  EXPECT_EQ(shape_of<std::chrono::milliseconds>(), "8#0=1/1000;");
+}
+
+TEST(a_shape_notice, begins_as_that_of_0_9_0_and_is_never_a_large_message) {
+  const std::string shape = shape_of<one<std::array<before::action, 10'000>>>();
+  const std::string letters = "{" + std::string(cluster::shape_bytes_max - 1, '4');
+  const std::string name(links::name_bytes_max, 'n');
+  const bytes notice = cluster::encode_shape_notice({name, shape});
+  EXPECT_TRUE(std::ranges::starts_with(notice, cluster::encode_shape_notice({name, letters})));
+  EXPECT_EQ(cluster::decode_shape_notice(notice).shape, shape);
+  EXPECT_LE(notice.size(), links::full_batch_bytes);
+  EXPECT_TRUE(cluster::shapes_fit(shape, letters));
 }
 
 struct pay {

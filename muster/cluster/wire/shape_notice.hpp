@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "muster/base/codec.hpp"
+#include "muster/cluster/shape.hpp"
 
 namespace muster::cluster {
 
@@ -18,7 +19,9 @@ struct shape_notice {
 [[nodiscard]] inline bytes encode_shape_notice(const shape_notice& announced) {
   byte_writer out;
   out.string(announced.name);
-  out.string(announced.shape);
+  // Release 0.9.0 knows no notes, and ignores a third string.
+  out.string(without_notes(announced.shape));
+  if (announced.shape.contains('#')) out.string(announced.shape);
   return std::move(out).take();
 }
 
@@ -27,7 +30,8 @@ struct shape_notice {
 [[nodiscard]] inline shape_notice decode_shape_notice(byte_view input) noexcept {
   byte_reader in{input};
   const std::string_view name = in.string();
-  return {name, in.string()};
+  const std::string_view letters = in.string();
+  return {name, in.failed() || in.at_end() ? letters : in.string()};
 }
 
 }  // namespace muster::cluster
