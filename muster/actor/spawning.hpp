@@ -52,7 +52,8 @@ template <typename M>
 /// The `spawn` functions of `actor_system` (top-level actors) and `actor_context` (children).
 ///
 /// - `spawn<api_actor>("api", args...)` constructs an instance from copies of the arguments, when the actor first runs
-///   and at each restart. The copies live as long as the instance, so it may keep references to them.
+///   and at each restart. The copies live as long as the instance, so it may keep references to them. Text is
+///   copied too: a `char` array, a C string, or the characters of a `std::string_view`.
 /// - `spawn<message>("name", function)` calls `function(self, message)` or `function(message)` for each message. `self`
 ///   is the `actor_context`. A restart begins with a fresh copy of the function. The function answers a request by
 ///   returning the reply, or an `awaitable` of it.

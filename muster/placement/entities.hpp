@@ -38,15 +38,16 @@ class entities {
   /// Lets this node run entities. The keys are spread over all nodes that call this. Each entity is constructed as
   /// `A(key, args...)`, where `key` is a `std::string` and `args` are copies. A second call throws `refused`.
   template <actor_class A, typename... Args>
-  void host(Args... args) const {
-    constexpr bool takes_key = actor_kernel::made_from<A, const std::string&, const Args&...>;
+  void host(Args&&... args) const {
+    constexpr bool takes_key = actor_kernel::made_from<A, const std::string&, const std::decay_t<Args>&...>;
     static_assert(takes_key || std::is_abstract_v<A>,
                   "an entity's constructor must take its key, a std::string, and then the arguments passed to host()");
     static_assert(!std::is_abstract_v<A>,
                   "an entity's class must override receive and all other pure virtual functions");
     if constexpr (takes_key) {
-      region_.host({placement::make_factory<T, A>([... stored_args = std::move(args)](const std::string& key) {
-        return actor_kernel::make_actor<A>(key, stored_args...);
+      auto arguments = actor_kernel::store_arguments<A, const std::string&>(std::forward<Args>(args)...);
+      region_.host({placement::make_factory<T, A>([stored = std::move(arguments)](const std::string& key) {
+        return std::apply([&](auto&... each) { return actor_kernel::make_from_stored<A>(key, each...); }, stored);
       })});
     }
   }

@@ -40,9 +40,9 @@ class singleton {
   /// Lets the singleton run on this node. At each start it is constructed as `A(args...)`, from copies of the
   /// arguments. A second call throws `refused`.
   template <actor_class A, typename... Args>
-  void host(Args... args) const {
-    auto make = [... stored_args = std::move(args)](const std::string&) {
-      return actor_kernel::make_actor<A>(stored_args...);
+  void host(Args&&... args) const {
+    auto make = [stored = actor_kernel::store_arguments<A>(std::forward<Args>(args)...)](const std::string&) {
+      return std::apply(actor_kernel::make_from_stored<A>, stored);
     };
     auto register_actor = [services = services_, key = key_](const any_ref& new_actor) {
       const auto& target = actor_kernel::refs::target(new_actor);

@@ -14,6 +14,7 @@
 #include "muster/actor/actor.hpp"
 #include "muster/actor/actor_of.hpp"
 #include "muster/actor/conflated_ref.hpp"
+#include "muster/actor/kernel/arguments.hpp"
 #include "muster/actor/kernel/ask.hpp"
 #include "muster/actor/kernel/cell.hpp"
 #include "muster/actor/kernel/handler.hpp"
@@ -206,31 +207,33 @@ result<actor_ref<M>> spawn_at(const spawn_location& location, const spawn_option
   return refs::typed<M>(*std::move(started), &typed_cell<M>::template accept<M>);
 }
 
-/// Creates instances of the class A, each from the same constructor arguments.
+/// Creates an instance from the results of `store_arguments`. It moves from those that are not const.
+template <typename A>
+inline constexpr auto make_from_stored = [](auto&... stored) { return make_actor<A>(argument_of(stored)...); };
+
+/// Creates instances of the class A, each from the same constructor arguments; see `store_arguments`.
 template <typename A, typename... Args>
 class typed_instance_factory final : public instance_factory<typename A::message_type> {
  public:
-  template <typename... Forwarded>
-  explicit typed_instance_factory(std::in_place_t, Forwarded&&... args)
-      : arguments_{std::forward<Forwarded>(args)...} {}
+  explicit typed_instance_factory(std::in_place_t, Args&&... args)
+      : arguments_(store_arguments<A>(std::forward<Args>(args)...)) {}
 
   [[nodiscard]] std::unique_ptr<actor<typename A::message_type>> make() override {
     if constexpr (is_copyable) {
-      return std::apply(construct, copies_.emplace(std::as_const(arguments_)));
+      return std::apply(make_from_stored<A>, copies_.emplace(std::as_const(arguments_)));
     } else {
-      return std::apply(construct, arguments_);
+      return std::apply(make_from_stored<A>, arguments_);
     }
   }
   [[nodiscard]] bool can_restart() const noexcept override { return is_copyable; }
 
  private:
-  static constexpr bool is_copyable = (std::is_copy_constructible_v<Args> && ...);
+  using stored_arguments = decltype(store_arguments<A>(std::declval<Args>()...));
+  static constexpr bool is_copyable = std::is_copy_constructible_v<stored_arguments>;
 
-  static auto construct(Args&... args) { return make_actor<A>(std::move(args)...); }
-
-  std::tuple<Args...> arguments_;
+  stored_arguments arguments_;
   // The arguments of the current instance. They outlive it, because its constructor may keep references to them.
-  std::optional<std::tuple<Args...>> copies_;
+  std::optional<stored_arguments> copies_;
 };
 
 /// An actor that calls one function for each message. Unlike a `handler_actor`, it passes a variant on whole, and
@@ -279,11 +282,6 @@ class function_actor final : public actor<M> {
   caller call_;
 };
 
-/// True if A can be constructed from these arguments. Unlike `std::is_constructible`, it allows a private destructor,
-/// because an actor is destroyed through its base class.
-template <typename A, typename... Args>
-concept made_from = requires { new A(std::declval<Args>()...); };
-
 /// True if `spawn<M>(name, function)` makes an actor that answers by `return`. Earlier releases ignored the return
 /// value, even if M happened to have a member type `reply`. To keep such programs compiling, a function that returns
 /// `void` does not answer, unless the reply is `void` too.
@@ -298,26 +296,11 @@ consteval bool answers_calls() {
   }
 }
 
-template <typename T>
-struct converts_only_to {
-  operator const T&() const;  // NOLINT(google-explicit-constructor): it probes the types of a constructor's parameters
-};
-template <typename Arg, typename Replacement>
-using replacing_text = std::conditional_t<std::is_same_v<Arg, const char*>, Replacement, Arg>;
-
-/// True if A's constructor takes a `std::string` wherever an argument is a string literal. The factory then stores a
-/// string, because the constructor may keep a reference to it.
-template <typename A, typename... Args>
-concept takes_literals_as_strings = (std::is_same_v<Args, const char*> || ...) &&
-                                    made_from<A, replacing_text<Args, converts_only_to<std::string>>...> &&
-                                    !made_from<A, replacing_text<Args, converts_only_to<const char*>>...>;
-
 template <typename A, typename... Args>
 result<actor_ref<typename A::message_type>> spawn_class_at(const spawn_location& location, const spawn_options& options,
                                                            std::string_view actor_type, Args&&... args) {
   using message = typename A::message_type;
-  using text = std::conditional_t<takes_literals_as_strings<A, std::decay_t<Args>...>, std::string, const char*>;
-  using factory = typed_instance_factory<A, replacing_text<std::decay_t<Args>, text>...>;
+  using factory = typed_instance_factory<A, Args...>;
   return spawn_at<message>(location, options, actor_type,
                            make_as<instance_factory<message>, factory>(std::in_place, std::forward<Args>(args)...));
 }
