@@ -378,8 +378,7 @@ TEST(mailbox_bound, drops_excess_messages_and_fails_try_tell) {
 
 TEST(mailbox_bound, when_reached_fails_try_tell_and_still_accepts_a_stop) {
   test_system env;
-  probe<int> receiver{env.system,
-                      {.name = "small", .mailbox = {.capacity = 1}}};
+  probe<int> receiver{env.system, {.name = "small", .mailbox = {.capacity = 1}}};
   ASSERT_TRUE(receiver.ref().try_tell(1));
   const auto outcome = receiver.ref().try_tell(2);
   ASSERT_FALSE(outcome);
@@ -414,7 +413,7 @@ TEST(conflated_ref, replaces_a_queued_message_in_place) {
   EXPECT_EQ(env.system.dead_letters().count(), 0U) << "a replaced message is not a dead letter";
 }
 
-TEST(conflated_ref, takes_one_place_of_a_bounded_mailbox_and_recovers_from_a_full_one) {
+TEST(conflated_ref, takes_one_place_of_a_bounded_mailbox_and_reaches_even_a_full_one) {
   test_system env;
   probe<int> receiver{env.system, {.name = "small", .mailbox = {.capacity = 1}}};
   const conflated_ref<int> latest{receiver.ref()};
@@ -425,12 +424,13 @@ TEST(conflated_ref, takes_one_place_of_a_bounded_mailbox_and_recovers_from_a_ful
   EXPECT_EQ(receiver.take(), std::vector{99});
   receiver.ref().tell(-1);
   latest.tell(100);
-  env.run();
-  EXPECT_EQ(receiver.take(), std::vector{-1});
-  EXPECT_EQ(env.system.dead_letters().count(dead_letter_reason::mailbox_full), 1U);
   latest.tell(101);
+  EXPECT_FALSE(receiver.ref().try_tell(-2));
   env.run();
-  EXPECT_EQ(receiver.take(), std::vector{101}) << "a refused message does not block later messages";
+  EXPECT_EQ(receiver.take(), (std::vector{-1, 101}));
+  EXPECT_EQ(env.system.dead_letters().count(), 0U);
+  EXPECT_TRUE(receiver.ref().try_tell(-3));
+  EXPECT_FALSE(receiver.ref().try_tell(-4)) << "the capacity is as before";
 }
 
 TEST(conflated_ref, counts_messages_to_a_stopped_actor_as_dead_letters) {
@@ -501,9 +501,8 @@ RC_GTEST_PROP(actor, keeps_the_order_of_each_sender_in_any_order_of_turns, (std:
   probe<sent_number> receiver{env.system};
   std::vector<actor_ref<int>> senders;
   for (int sender = 0; sender < 4; ++sender) {
-    senders.push_back(env.system.spawn<int>({.batch_max = 3}, [to = receiver.ref(), sender](int number) {
-      to.tell({sender, number});
-    }));
+    senders.push_back(env.system.spawn<int>({.batch_max = 3},
+                                            [to = receiver.ref(), sender](int number) { to.tell({sender, number}); }));
   }
   for (int number = 0; number < 20; ++number) {
     for (const auto& sender : senders) {

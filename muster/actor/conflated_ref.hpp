@@ -70,7 +70,8 @@ inline constexpr message_type type_of<slot_token<M>>{
 
 /// A ref that delivers only the newest message. If the previous message from this object or its copies is still queued,
 /// a new message takes its place in the queue. So at most one such message waits for a slow receiver. Use it for state
-/// updates such as the receptionist's listings, with one ref for each subscriber and service key.
+/// updates such as the receptionist's listings, with one ref for each subscriber and service key. Even a full mailbox
+/// accepts that one message, so the newest always arrives.
 ///
 /// In these cases it replaces nothing and sends every message, like a plain `actor_ref`:
 /// - The actor is on another node, or the ref is to a singleton or an entity.

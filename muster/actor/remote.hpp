@@ -87,6 +87,9 @@ class remote_route {
   /// Asks the actor's node to stop it, like `actor_system::stop`.
   virtual void stop(const actor_address& target, stop_when stop_mode) = 0;
 
+  /// Tells other nodes that a local actor has begun or ceased to wait for its restart; see `backoff_table`.
+  virtual void announce_backoff(const actor_address& /*actor*/, bool /*waits*/) {}
+
   /// Tells other nodes to stop sending to this system, which is shutting down. Calls `on_done` once, on any thread,
   /// when those nodes no longer send or a timeout expires. `on_done` may run before this function returns.
   virtual void begin_leave(std::function<void()> on_done) { on_done(); }

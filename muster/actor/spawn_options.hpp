@@ -11,7 +11,7 @@ namespace muster {
 
 /// Limits the messages queued for an actor. When the mailbox is full, `try_tell` fails with `limit_exceeded` and `tell`
 /// turns the message into a dead letter. Stop requests, `terminated` notices, timer messages and replies to the actor's
-/// `ask` calls do not count towards the limit and are never refused.
+/// `ask` calls do not count towards the limit and are never refused. Nor are the updates of a subscription refused.
 struct mailbox_options {
   std::size_t capacity{0};  ///< 0: no bound
 };

@@ -99,7 +99,8 @@ class typed_sender final : public listing_sender {  // NOLINT(cppcoreguidelines-
   }
   bool reject(const any_ref& to, const any_key& key, rejection reason, std::size_t limit) const override {
     const auto recipient = ref_for<Rejected>(to);
-    if (recipient) recipient.tell(Rejected{decltype(Rejected::key){key}, reason, limit});
+    // A `conflated_ref` reaches even a full mailbox.
+    if (recipient) conflated_ref{recipient}.tell(Rejected{decltype(Rejected::key){key}, reason, limit});
     return static_cast<bool>(recipient);
   }
   [[nodiscard]] const actor_kernel::message_type& rejected_type() const noexcept override {

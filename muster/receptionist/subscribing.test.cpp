@@ -299,6 +299,22 @@ TEST_F(subscribing, replaces_a_listing_that_still_waits_in_the_mailbox) {
   EXPECT_EQ(sizes.back(), 20U);
 }
 
+TEST_F(subscribing, with_a_full_mailbox_leaves_no_stale_listing) {
+  using input = std::variant<int, listing<api_message>, any_listing>;
+  probe<input> typed{env_.system, {.mailbox = {.capacity = 1}}};
+  probe<input> untyped{env_.system, {.mailbox = {.capacity = 1}}};
+  env_.run();
+  typed.ref().tell(0);
+  untyped.ref().tell(0);
+  receptionist_.tell(subscribe{api_key, typed.ref()});
+  receptionist_.tell(subscribe{any_key{api_key}, untyped.ref()});
+  for (int i = 0; i < 3; ++i) receptionist_.tell(register_{api_key, spawn("")});
+  env_.run();
+  EXPECT_EQ(std::get<listing<api_message>>(typed.messages().back()).refs.size(), 3U);
+  EXPECT_EQ(std::get<any_listing>(untyped.messages().back()).size(), 3U);
+  EXPECT_EQ(env_.system.dead_letters().count(), 0U);
+}
+
 TEST_F(subscribing, by_a_slow_actor_delays_no_other_subscriber) {
   probe<listing<api_message>> quick{env_.system};
   std::vector<std::size_t> quick_sizes;

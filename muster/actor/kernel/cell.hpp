@@ -137,6 +137,8 @@ class cell : public endpoint, public runnable, public short_lived {
     if (!intake_.take_place() && !is_decoding_here()) return intake_.refuse_full(type, mode.refusal);
     return push(make_envelope<Envelope>(std::forward<Args>(args)...), mode);
   }
+  /// Queues a message that has been counted with `intake::take_place`.
+  [[nodiscard]] tell_outcome push(std::unique_ptr<envelope> item, send_mode mode);
   void publish_unhandled(const message_type& type);
 
  private:
@@ -156,7 +158,6 @@ class cell : public endpoint, public runnable, public short_lived {
   /// reference cycle.
   virtual void drop_factory() noexcept = 0;
 
-  [[nodiscard]] tell_outcome push(std::unique_ptr<envelope> item, send_mode mode);
   /// Like `mailbox::push`, but puts the envelope straight into the inbox of an idle actor.
   [[nodiscard]] mailbox::push_result enqueue(envelope& item) noexcept;
   [[nodiscard]] bool is_decoding_here() const noexcept;

@@ -116,8 +116,10 @@ class typed_cell final : public cell {
   }
   template <typename A>
   static tell_outcome accept_token(endpoint& to, slot_token<A>&& token, send_mode mode) {
-    return static_cast<typed_cell&>(to).template post<slot_envelope<M, A>>(type_of<slot_token<A>>, mode,
-                                                                           std::move(token));
+    // Even a full mailbox takes the token. A slot has only one, and no later message may come to make up for its loss.
+    auto& self = static_cast<typed_cell&>(to);
+    (void)self.intake().take_place();
+    return self.push(make_envelope<slot_envelope<M, A>>(std::move(token)), mode);
   }
 
   [[nodiscard]] erased_acceptor find_acceptor(const message_type& type) const noexcept override {

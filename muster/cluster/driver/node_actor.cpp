@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "muster/actor/conflated_ref.hpp"
 #include "muster/actor/kernel/guarded.hpp"
 #include "muster/actor/kernel/kernel_state.hpp"
 #include "muster/actor/kernel/work_drain.hpp"
@@ -254,7 +255,7 @@ void node_actor::handle(context& self, node_input::subscription& input) {
 void node_actor::subscribe(context& self, const actor_ref<member_news>& subscriber) {
   if (std::ranges::contains(subscribers_, subscriber)) return;
   subscribers_.push_back(subscriber);
-  subscriber.tell(member_news{members_, {}});
+  conflated_ref{subscriber}.tell({members_, {}});
   self.watch(subscriber, node_input::subscription{subscriber, /*is_wanted=*/false});
 }
 
@@ -431,7 +432,8 @@ void node_actor::publish(context& self, ready& effects) {
   }
   if (effects.members_changed) {
     for (const auto& subscriber : subscribers_) {
-      subscriber.tell(member_news{members_, effects.events});
+      // A new `conflated_ref` replaces no earlier message, so no event is lost, and it reaches even a full mailbox.
+      conflated_ref{subscriber}.tell({members_, effects.events});
     }
   }
   if (members_ && members_->phase == phase::ended && !has_ended_) {

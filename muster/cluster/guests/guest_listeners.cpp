@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "muster/actor/conflated_ref.hpp"
 #include "muster/actor/kernel/kernel_state.hpp"
 
 namespace muster::cluster::guests {
@@ -12,7 +13,7 @@ void guest_listeners::handle(const node_input::subscription& input) {
                 [&](const auto& known) { return known == input.subscriber || known.is_stopped(); });
   if (!input.is_wanted) return;
   listeners_.subscribers.push_back(input.subscriber);
-  input.subscriber.tell(member_news{members(), {}});
+  conflated_ref{input.subscriber}.tell({members(), {}});
 }
 
 void guest_listeners::handle(const node_input::add_lease_holder& input) {
@@ -28,7 +29,8 @@ void guest_listeners::publish(const guest_view::effects& effects) {
   if (effects.members_changed) {
     const auto current = std::make_shared<const member_snapshot>(view_.snapshot());
     state_.members.with([&](auto& snapshot) { snapshot = current; });
-    for (const auto& subscriber : listeners_.subscribers) subscriber.tell(member_news{current, effects.events});
+    // A new `conflated_ref` replaces no earlier message, so no event is lost, and it reaches even a full mailbox.
+    for (const auto& subscriber : listeners_.subscribers) conflated_ref{subscriber}.tell({current, effects.events});
     notify_lease_holders(/*leave_guard=*/nullptr);
   }
   if (effects.news.empty()) return;
