@@ -108,3 +108,34 @@ tests:
           - {labels: '{job="all",alertname="MusterNodeDown",severity="critical"}', value: 1}
           - {labels: '{job="masterless",alertname="MusterCannotServe",severity="critical"}', value: 1}
           - {labels: '{job="stuck",alertname="MusterCannotServe",severity="critical"}', value: 1}
+  - name: it does not go unnoticed that all targets vanish or come back dead, but a replaced target is no fault
+    interval: 1m
+    input_series:
+      - {series: 'up{job="vanished",instance="old"}', values: 1x4 stale}
+      - {series: 'muster_serving{job="vanished",instance="old"}', values: 1x4 stale}
+      - {series: 'muster_agent_stale{job="vanished",instance="old"}', values: 0x4 stale}
+      - {series: 'muster_cluster_serves{job="vanished",instance="old"}', values: 1x4 stale}
+      - {series: 'up{job="recreated",instance="old"}', values: 1x4 stale}
+      - {series: 'muster_serving{job="recreated",instance="old"}', values: 1x4 stale}
+      - {series: 'muster_agent_stale{job="recreated",instance="old"}', values: 0x4 stale}
+      - {series: 'muster_cluster_serves{job="recreated",instance="old"}', values: 1x4 stale}
+      - {series: 'up{job="recreated",instance="new"}', values: _x5 0x9}
+      - {series: 'up{job="replaced",instance="old"}', values: 1x4 stale}
+      - {series: 'up{job="replaced",instance="new"}', values: _x6 1x9}
+      - {series: 'muster_serving{job="replaced",instance="old"}', values: 1x4 stale}
+      - {series: 'muster_serving{job="replaced",instance="new"}', values: _x6 1x9}
+      - {series: 'muster_agent_stale{job="replaced",instance="old"}', values: 0x4 stale}
+      - {series: 'muster_agent_stale{job="replaced",instance="new"}', values: _x6 0x9}
+      - {series: 'muster_cluster_serves{job="replaced",instance="old"}', values: 1x4 stale}
+      - {series: 'muster_cluster_serves{job="replaced",instance="new"}', values: _x6 1x9}
+    promql_expr_test:
+      - {eval_time: 6m, expr: 'ALERTS{alertstate="firing"}', exp_samples: []}
+      - eval_time: 9m
+        expr: count by (job, alertname, severity) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{job="vanished",alertname="MusterReplicasVanished",severity="critical"}', value: 1}
+          - {labels: '{job="vanished",alertname="MusterAgentsVanished",severity="warning"}', value: 1}
+          - {labels: '{job="vanished",alertname="MusterNodesVanished",severity="critical"}', value: 1}
+          - {labels: '{job="recreated",alertname="MusterReplicasVanished",severity="critical"}', value: 1}
+          - {labels: '{job="recreated",alertname="MusterAgentsVanished",severity="warning"}', value: 1}
+          - {labels: '{job="recreated",alertname="MusterNodesVanished",severity="critical"}', value: 1}

@@ -49,6 +49,15 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} answers no clients, and neither does any other replica"
+      # A target that vanishes from service discovery has no `up` either, so the rules above cannot see it.
+      - alert: MusterReplicasVanished
+        expr: >-
+          group by (job) (last_over_time(muster_serving[7d])) unless on (job) muster_serving
+          unless on (job) (up == 0 and on (job, instance) last_over_time(muster_serving[7d]))
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Prometheus no longer finds any replica of {{ $labels.job }} that answers"
       - alert: MusterTwoMasters
         expr: sum by (job) (muster_replica_role{role="master"}) > 1
         for: 1m
@@ -71,6 +80,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reaches no replica, or does not answer"
+      - alert: MusterAgentsVanished
+        expr: >-
+          group by (job) (last_over_time(muster_agent_stale[1d])) unless on (job) muster_agent_stale
+          unless on (job) (up == 0 and on (job, instance) last_over_time(muster_agent_stale[1d]))
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Prometheus no longer finds any agent of {{ $labels.job }} that answers"
       - alert: MusterAgentDiskLow
         expr: muster_agent_disk_free_bytes < muster_agent_disk_bytes / 10 < 10 * 2 ^ 30
         for: 2m
@@ -95,6 +112,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The node {{ $labels.instance }} does not answer, and no other node serves"
+      - alert: MusterNodesVanished
+        expr: >-
+          group by (job) (last_over_time(muster_cluster_serves[1d])) unless on (job) muster_cluster_serves
+          unless on (job) (up == 0 and on (job, instance) last_over_time(muster_cluster_serves[1d]))
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Prometheus no longer finds any node of {{ $labels.job }} that answers"
       - alert: MusterKeyWithoutActor
         expr: >-
           sum by (job, name) (rate(muster_cluster_asks_total{outcome="no_actor"}[3m]))
