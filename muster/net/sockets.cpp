@@ -60,7 +60,7 @@ socket_address local_address_of(int socket) {
 std::vector<std::string> interface_addresses(const std::string& wildcard) {
   std::vector<std::string> outer;
   std::vector<std::string> loopback;
-  for (const auto& one : os::read_interfaces().addresses) {
+  for (const auto& one : os::read_local_network().all) {
     // Skip link-local addresses, which other hosts cannot use.
     if (one.is_link_local() || (!one.covered.base.is_version_4() && wildcard != "::")) continue;
     (one.is_on_loopback ? loopback : outer).push_back(one.host);

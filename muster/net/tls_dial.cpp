@@ -1,9 +1,5 @@
 #include "muster/net/tls_dial.hpp"
 
-#include <netdb.h>
-#include <sys/socket.h>
-
-#include <array>
 #include <map>
 #include <mutex>
 #include <utility>
@@ -11,6 +7,7 @@
 #include <openssl/ssl.h>
 
 #include "muster/net/tls_rejection.hpp"
+#include "muster/os/native_address.hpp"
 
 namespace muster::net {
 namespace {
@@ -29,21 +26,11 @@ running_dials& dials_of_process() {
 }
 
 std::shared_ptr<tls_dial> dial_of(int socket) {
-  sockaddr_storage storage{};
-  socklen_t size = sizeof storage;
-  auto* const peer = reinterpret_cast<sockaddr*>(&storage);
-  std::array<char, NI_MAXHOST> address{};
-  std::array<char, NI_MAXSERV> port{};
-  // Use SO_PEERNAME, because `getpeername` fails once the peer has reset the connection. SO_PEERNAME needs the exact
-  // size of the address, which `getsockname` supplies.
-  if (::getsockname(socket, peer, &size) != 0 || ::getsockopt(socket, SOL_SOCKET, SO_PEERNAME, peer, &size) != 0 ||
-      ::getnameinfo(peer, size, address.data(), address.size(), port.data(), port.size(),
-                    NI_NUMERICHOST | NI_NUMERICSERV) != 0) {
-    return nullptr;
-  }
+  const auto peer = os::native_address::of_peer(socket);
+  if (!peer) return nullptr;
   auto& all = dials_of_process();
   const std::lock_guard lock{all.mutex};
-  const auto found = all.by_address.find({address.data(), port.data()});
+  const auto found = all.by_address.find({peer->host(), std::to_string(peer->port())});
   return found == all.by_address.end() ? nullptr : found->second.lock();
 }
 

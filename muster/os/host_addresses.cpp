@@ -51,12 +51,12 @@ std::size_t covered_bits_of(const ifaddrs& entry) {
 
 }  // namespace
 
-network_interfaces read_interfaces() {
+local_network read_local_network() {
   ifaddrs* entries = nullptr;
   if (::getifaddrs(&entries) != 0) return {};
   const std::unique_ptr<ifaddrs, decltype(&::freeifaddrs)> owner{entries, &::freeifaddrs};
   auto version_6_flags = read_version_6_flags();
-  network_interfaces out;
+  local_network out;
   for (const ifaddrs* entry = entries; entry != nullptr; entry = entry->ifa_next) {
     const bool is_for_containers = is_container_interface(entry->ifa_name);
     out.has_carrier |= !is_for_containers && (entry->ifa_flags & (IFF_RUNNING | IFF_LOOPBACK)) == IFF_RUNNING;
@@ -65,11 +65,11 @@ network_interfaces read_interfaces() {
     if (!address) continue;
     const auto flags = version_6_flags[fmt::format("{:02x}{}", fmt::join(address->octets, ""), entry->ifa_name)];
     if ((flags & IFA_F_DADFAILED) != 0) continue;
-    out.addresses.push_back({host,
-                             {*address, covered_bits_of(*entry)},
-                             (entry->ifa_flags & IFF_LOOPBACK) != 0,
-                             is_for_containers,
-                             (flags & (IFA_F_TENTATIVE | IFA_F_OPTIMISTIC)) == IFA_F_TENTATIVE});
+    const bool is_tentative = (flags & (IFA_F_TENTATIVE | IFA_F_OPTIMISTIC)) == IFA_F_TENTATIVE;
+    const config::ip_network covered{*address, covered_bits_of(*entry)};
+    const auto& added = out.all.emplace_back(host, covered, (entry->ifa_flags & IFF_LOOPBACK) != 0, is_tentative);
+    if (address->is_loopback() || added.is_link_local()) continue;
+    (is_for_containers ? out.for_containers : out.external).insert(*address);
   }
   return out;
 }
@@ -78,22 +78,12 @@ address_state state_of_address(const std::string& host) {
   const auto text = native_address::parse(host).transform(&native_address::host).value_or("");
   const auto address = config::parse_ip_address(text);
   if (!address || text == "0.0.0.0" || text == "::") return address_state::own;
-  const auto known = read_interfaces().addresses;
+  const auto known = read_local_network().all;
   auto out = known.empty() ? address_state::own : address_state::foreign;
   for (const auto& one : known) {
     // A link-local address is unique only on its link, so its zone must match too.
     if (one.is_link_local() ? one.host != text : !one.covered.contains(*address)) continue;
     out = std::max(out, one.is_tentative ? address_state::tentative : address_state::own);
-  }
-  return out;
-}
-
-local_network read_local_network() {
-  const auto interfaces = read_interfaces();
-  local_network out{.has_carrier = interfaces.has_carrier};
-  for (const auto& one : interfaces.addresses) {
-    if (one.covered.base.is_loopback() || one.is_link_local()) continue;
-    (one.is_for_containers ? out.for_containers : out.external).insert(one.covered.base);
   }
   return out;
 }

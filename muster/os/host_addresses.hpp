@@ -18,36 +18,29 @@ struct interface_address {
   /// where Linux accepts the whole IPv4 network, such as 127.0.0.0/8.
   config::ip_network covered;
   bool is_on_loopback{false};
-  bool is_for_containers{false};  ///< on an interface such as docker0
-  bool is_tentative{false};       ///< IPv6 is still checking that no other machine has it
+  bool is_tentative{false};  ///< IPv6 is still checking that no other machine has it
 
   [[nodiscard]] bool is_link_local() const noexcept { return host.starts_with("fe80:"); }
 };
 
-struct network_interfaces {
-  std::vector<interface_address> addresses{};
-  bool has_carrier{false};  ///< an external interface is connected, even if it has no address
+struct local_network {
+  std::vector<interface_address> all{};
+  // These two have neither loopback addresses nor IPv6's link-local addresses.
+  std::set<config::ip_address> external{};
+  std::set<config::ip_address> for_containers{};  ///< on interfaces such as docker0
+  bool has_carrier{false};                        ///< an external interface is connected, even if it has no address
 };
 
 /// The only source of this machine's own addresses. Whether bind(2) succeeds proves nothing, because with
 /// `ip_nonlocal_bind` it accepts any address. As in Linux, an interface that is down keeps its addresses. An address
-/// that IPv6 has found to be a duplicate is left out. The list is empty if the interfaces cannot be read.
-[[nodiscard]] network_interfaces read_interfaces();
+/// that IPv6 has found to be a duplicate is left out. The result is empty if the interfaces cannot be read.
+[[nodiscard]] local_network read_local_network();
 
 enum class address_state : std::uint8_t { foreign, tentative, own };
 
 /// Whether an interface has this IP address. The wildcards count as `own`. So does a host name, and any address if the
 /// interfaces cannot be read, because that is no evidence that it is foreign.
 [[nodiscard]] address_state state_of_address(const std::string& host);
-
-/// This machine's addresses, without loopback addresses and IPv6's link-local addresses.
-struct local_network {
-  std::set<config::ip_address> external{};
-  std::set<config::ip_address> for_containers{};  ///< on interfaces such as docker0
-  bool has_carrier{false};                        ///< an external interface is connected, even if it has no address
-};
-
-[[nodiscard]] local_network read_local_network();
 
 /// The address from which this machine would reach `numeric_host`. Empty if it has no route. No packet is sent.
 [[nodiscard]] std::string source_address_toward(const std::string& numeric_host);

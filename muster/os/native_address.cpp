@@ -31,6 +31,13 @@ native_address native_address::of_socket(int socket) {
   return out;
 }
 
+std::optional<native_address> native_address::of_peer(int socket) {
+  // getpeername(2) would fail after a reset. SO_PEERNAME needs the exact size, which the socket's own address supplies.
+  auto out = of_socket(socket);
+  socklen_t size = out.size();
+  return ::getsockopt(socket, SOL_SOCKET, SO_PEERNAME, &out.storage_, &size) == 0 ? copy_of(out.data()) : std::nullopt;
+}
+
 std::string native_address::host() const {
   std::array<char, NI_MAXHOST> text{};
   ::getnameinfo(data(), size(), text.data(), text.size(), nullptr, 0, NI_NUMERICHOST);

@@ -18,6 +18,8 @@ class native_address {
   [[nodiscard]] static std::optional<native_address> copy_of(const sockaddr* address);
   /// The address to which a socket is bound. Its family is `AF_UNSPEC` if the descriptor is not a socket.
   [[nodiscard]] static native_address of_socket(int socket);
+  /// The address to which a socket is connected, even if the peer has reset the connection. Nullopt if there is none.
+  [[nodiscard]] static std::optional<native_address> of_peer(int socket);
 
   [[nodiscard]] const sockaddr* data() const noexcept { return reinterpret_cast<const sockaddr*>(&storage_); }
   [[nodiscard]] socklen_t size() const noexcept { return family() == AF_INET ? sizeof(sockaddr_in) : sizeof storage_; }

@@ -1,12 +1,13 @@
 #include "muster/grid/daemon/own_files.hpp"
 
-#include <netinet/in.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include <filesystem>
 
 #include "muster/config/number_text.hpp"
+#include "muster/net/sockets.hpp"
+#include "muster/os/native_address.hpp"
 
 namespace muster::os {
 
@@ -22,20 +23,14 @@ std::vector<int> own_file_descriptors() {
 }
 
 std::uint16_t local_port_of(int socket) {
-  sockaddr_in6 address{};  // also fits a `sockaddr_in`, whose port is at the same offset
-  socklen_t size = sizeof address;
-  ::getsockname(socket, reinterpret_cast<sockaddr*>(&address), &size);
-  return address.sin6_family == AF_INET || address.sin6_family == AF_INET6 ? ntohs(address.sin6_port) : 0;
+  const auto address = native_address::of_socket(socket);
+  return address.family() == AF_INET || address.family() == AF_INET6 ? address.port() : 0;
 }
 
 std::set<std::uint16_t> own_listening_ports() {
   std::set<std::uint16_t> out;
   for (const int fd : own_file_descriptors()) {
-    int listens = 0;
-    socklen_t size = sizeof listens;
-    if (::getsockopt(fd, SOL_SOCKET, SO_ACCEPTCONN, &listens, &size) == 0 && listens != 0) {
-      out.insert(local_port_of(fd));
-    }
+    if (net::socket_option(fd, SO_ACCEPTCONN) != 0) out.insert(local_port_of(fd));
   }
   return out;
 }

@@ -1,9 +1,7 @@
 #include "muster/grid/daemon/revocation_gate.hpp"
 
-#include <netdb.h>
 #include <sys/socket.h>
 
-#include <array>
 #include <chrono>
 #include <map>
 #include <mutex>
@@ -15,19 +13,13 @@
 #include "muster/grid/daemon/certificates.hpp"
 #include "muster/net/tls_dial.hpp"
 #include "muster/os/clock.hpp"
+#include "muster/os/native_address.hpp"
 
 namespace muster::os {
 namespace {
 
 std::string peer_host_of(int socket) {
-  sockaddr_storage address{};
-  socklen_t size = sizeof address;
-  auto* generic = reinterpret_cast<sockaddr*>(&address);
-  std::array<char, NI_MAXHOST> text{};
-  if (::getpeername(socket, generic, &size) == 0) {
-    ::getnameinfo(generic, size, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST);
-  }
-  return text.data();
+  return native_address::of_peer(socket).transform(&native_address::host).value_or("");
 }
 
 }  // namespace

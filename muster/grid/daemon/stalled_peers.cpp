@@ -8,16 +8,14 @@
 #include <chrono>
 
 #include "muster/grid/daemon/own_files.hpp"
+#include "muster/net/sockets.hpp"
 
 namespace muster::os {
 namespace {
 
 bool has_unacknowledged_bytes(int socket) {
-  int protocol = 0;
-  socklen_t size = sizeof protocol;
   int count = 0;
-  return ::getsockopt(socket, SOL_SOCKET, SO_PROTOCOL, &protocol, &size) == 0 && protocol == IPPROTO_TCP &&
-         ::ioctl(socket, SIOCOUTQ, &count) == 0 && count > 0;
+  return net::socket_option(socket, SO_PROTOCOL) == IPPROTO_TCP && ::ioctl(socket, SIOCOUTQ, &count) == 0 && count > 0;
 }
 
 }  // namespace

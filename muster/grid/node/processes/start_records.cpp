@@ -1,13 +1,14 @@
 #include "muster/grid/node/processes/start_records.hpp"
 
 #include <fcntl.h>
-#include <netinet/in.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <set>
 #include <sstream>
+
+#include "muster/os/native_address.hpp"
 
 namespace muster::os {
 namespace {
@@ -16,32 +17,22 @@ namespace {
 constexpr std::size_t first_chosen_port = 20'000;
 constexpr std::size_t chosen_ports = 10'000;
 
-template <typename Address>
-bool can_bind(int family, const Address& address) {
-  const file_descriptor socket{::socket(family, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+bool can_bind(const std::string& host, std::uint16_t port) {
+  const auto address = native_address::parse(host, port).value();
+  const file_descriptor socket{::socket(address.family(), SOCK_STREAM | SOCK_CLOEXEC, 0)};
   if (!socket) return errno == EAFNOSUPPORT;
   // Set SO_REUSEADDR, so that this test fails only if the program itself could not bind the port again. Connections in
   // TIME_WAIT block a port for a minute, unless both the old and the new socket have that option.
   const int on = 1;
   ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-  return ::bind(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 || errno != EADDRINUSE;
+  return ::bind(socket.get(), address.data(), address.size()) == 0 || errno != EADDRINUSE;
 }
 
-bool is_free_port(std::uint16_t port, in_addr_t address_4 = INADDR_ANY, const in6_addr& address_6 = in6addr_any) {
-  sockaddr_in version_4{};
-  version_4.sin_family = AF_INET;
-  version_4.sin_port = htons(port);
-  version_4.sin_addr.s_addr = htonl(address_4);
-  sockaddr_in6 version_6{};
-  version_6.sin6_family = AF_INET6;
-  version_6.sin6_port = htons(port);
-  version_6.sin6_addr = address_6;
-  return can_bind(AF_INET, version_4) && can_bind(AF_INET6, version_6);
-}
+bool is_free_port(std::uint16_t port) { return can_bind("0.0.0.0", port) && can_bind("::", port); }
 
 }  // namespace
 
-bool is_taken_on_loopback(std::uint16_t port) { return !is_free_port(port, INADDR_LOOPBACK, in6addr_loopback); }
+bool is_taken_on_loopback(std::uint16_t port) { return !can_bind("127.0.0.1", port) || !can_bind("::1", port); }
 
 result<void> start_records::load() {
   const auto servers = record_dir_.names();

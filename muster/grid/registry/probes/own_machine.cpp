@@ -17,7 +17,7 @@ std::shared_ptr<const services::machine> own_machine() {
   if (const auto now = os::now(); !cache || now >= expires_at) {
     expires_at = now + std::chrono::seconds{5};
     services::machine machine{os::host_name()};
-    for (const auto& one : os::read_interfaces().addresses) machine.addresses.push_back(one.covered.base);
+    for (const auto& one : os::read_local_network().all) machine.addresses.push_back(one.covered.base);
     cache = std::make_shared<const services::machine>(std::move(machine));
   }
   return cache;
