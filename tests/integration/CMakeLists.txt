@@ -91,7 +91,7 @@ if(TARGET muster)
     endif()
     if(subject MATCHES "^(alerts|embedding|install|installed_headers|packages|peers_opentelemetry|released_programs|systemd|user_programs|without_ice)$")
       set(needs installable) # what ./dev run builds
-    elseif(subject MATCHES "^(arbiter_overload|examples|named_ports|observing|client|service_seeds|service_sources|thread_limit|console|peers_.*)$")
+    elseif(subject MATCHES "^(arbiter_overload|examples|listeners|named_ports|observing|client|service_seeds|service_sources|thread_limit|console|peers_.*)$")
       list(APPEND needs muster_examples)
     elseif(subject STREQUAL "gateway")
       set(needs example-gateway example-gateway-worker example-gateway-test)

@@ -1,5 +1,6 @@
 """The port to etcd, and its HTTP client."""
 
+import json
 import socket
 import threading
 import unittest
@@ -75,6 +76,18 @@ class ThreeMembers(PortTests, unittest.TestCase):
                                  (b"HTTP/1.1 200 OK\r\nContent-Length: 2000000\r\n\r\n{}", "the answer is too large"),
                                  (b"SSH-2.0-server\r\n\r\n", "not HTTP; Muster needs etcd's JSON gateway")):
             self.assertIn(reason, self.port(endpoints=[self.serve_once(lambda _: response)]).read()["message"])
+
+    def test_an_error_of_kubernetes_does_not_lack_its_message(self):
+        message = "unable to create new content in namespace shop because it is being terminated"
+        body = json.dumps({"kind": "Status", "reason": "Any", "message": message})
+        for status in (401, 403, 404, 409, 422, 500):
+            response = f"HTTP/1.1 {status} No\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode()
+            port = self.port(kind="kubernetes", namespace="shop", endpoints=[self.serve_once(lambda _, r=response: r)])
+            self.assertIn(message, port.replace(MISSING, "x")["message"])
+
+    def test_a_failed_handshake_does_not_lack_the_reason_of_openssl(self):
+        url = self.serve_once(lambda _: b"HTTP/1.1 400 No\r\n\r\n").replace("http", "https")
+        self.assertRegex(self.port(endpoints=[url]).read()["message"], r"TLS has failed: wrong version number$")
 
     def test_the_same_fault_gives_the_same_message(self):
         closed, silent = f"http://127.0.0.1:{free_port()}", self.listen()[1]

@@ -40,6 +40,15 @@ class DnsTest(ServiceTest):
         self.agent.put("check/pass/service:c")
         self.assertEqual(len({self.dig("+short", "web.service.consul") for _ in range(30)}), 2)
 
+    def test_the_zone_does_not_lack_a_name_server_with_an_address(self):
+        self.start_replicas(Muster__Registry__Dns__Domain="grid.example")
+        for zone in ("consul", "grid.example"):
+            self.assertEqual(self.short(zone, "NS"), [f"ns.{zone}."])
+            self.assertEqual(self.short(zone, "SOA")[0].split()[0], f"ns.{zone}.")
+            self.assertEqual(self.short(f"NS.{zone}", "A"), ["127.0.0.1"])
+            self.assertRegex(self.dig(zone, "NS"), rf"ADDITIONAL SECTION:\nns.{zone}.\s+\d+\s+IN\s+A\s+127.0.0.1")
+            self.assertRegex(self.dig(f"ns.{zone}", "AAAA"), "(?s)NOERROR.*ANSWER: 0")
+
     def test_a_reverse_lookup_gives_the_node_or_else_the_services(self):
         self.start_replicas()
         self.agent.register("a", Address="192.0.2.1")

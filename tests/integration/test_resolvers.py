@@ -1,4 +1,4 @@
-"""The manual's recipes for systemd-resolved, dnsmasq and gRPC: clients reach a service by its name, on two machines."""
+"""The manual's recipes for resolvers and gRPC: clients reach a service by its name, on two machines."""
 
 import os
 import shlex
@@ -124,6 +124,25 @@ class ResolverTest(RecipeTest):
             return run("dig", "@127.0.0.1", "+short", name).stdout.split()
         self.assertEqual(answers("db.example"), ["192.0.2.7"])
         self.assertEqual(wait_until(lambda: answers("db.service.consul"), "the service is known"), ["db.example."])
+
+    def start_unbound(self, configuration):
+        # This stands in for Debian's unbound.conf. It runs one process, which writes no files.
+        self.write_etc("unbound.conf", configuration + 'server:\n  username: ""\n  pidfile: ""\n  directory: ""\n'
+                       "  use-syslog: no\n  interface: 127.0.0.1\n")
+        self.start_resolver("127.0.0.1", "unbound", "-d", "-c", "/etc/unbound.conf")
+
+    def test_unbound(self):
+        self.start_unbound(recipe("server:"))
+        self.assert_curl_follows_the_service()
+
+    def test_unbound_does_not_fail_to_prime_its_stub_zone(self):
+        """It then asks the address of the zone's name server, which is always at port 53."""
+        configuration = self.agent.configuration()
+        self.agent.configuration = lambda: {**configuration, "Muster.Agent.Dns.Endpoint": f"{self.machine.host}:53"}
+        self.agent.reload()
+        self.start_unbound(recipe("server:", {"127.0.0.1@8600": f"{self.machine.host}\n  stub-prime: yes"}))
+        self.assertEqual(run("dig", "@127.0.0.1", "+short", "consul", "NS").stdout, "ns.consul.\n")
+        self.assert_curl_follows_the_service()
 
     def test_grpc_has_no_outage_when_its_only_known_copy_stops_or_in_a_rolling_update(self):
         def deploy(version):

@@ -49,6 +49,27 @@ class CertificateTest(unittest.TestCase):
                          {"ca.pem": 0o644, "cert.pem": 0o644, "key.pem": 0o600})
         self.assertEqual(mode_of(self.authority / "ca-key.pem"), 0o600)
 
+    def test_a_ca_can_sign_with_each_kind_of_key(self):
+        for kind, signature in (("ed25519", "ED25519"), ("ed448", "ED448"), ("rsa:2048", "sha256WithRSAEncryption"),
+                                (None, "ecdsa-with-SHA256")):
+            if kind:
+                run("openssl", "req", "-x509", "-newkey", kind, "-nodes", "-keyout", self.authority / "ca-key.pem",
+                    "-out", self.authority / "ca.pem", "-subj", "/CN=ca")
+            else:
+                shutil.rmtree(self.authority)
+                muster("tls", "authority", self.authority)
+            self.issue()
+            certificate = self.machine / "cert.pem"
+            self.assertIn(f"Signature Algorithm: {signature}", self.show(certificate, "-text"))
+            self.assertEqual(run("openssl", "verify", "-CAfile", self.authority / "ca.pem", certificate).returncode, 0)
+            shutil.rmtree(self.machine)
+
+    def test_an_error_of_openssl_does_not_lack_its_cause(self):
+        run("openssl", "genpkey", "-algorithm", "x25519", "-out", self.authority / "ca-key.pem")
+        self.assertIn("(different key types)", self.issue(status=1))
+        (self.authority / "ca.pem").write_text("nothing")
+        self.assertIn("(no start line)", self.issue(status=1))
+
     def test_no_key_is_replaced(self):
         self.issue()
         before = {file: file.read_bytes() for file in self.folder.glob("*/*")}

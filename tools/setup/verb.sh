@@ -104,7 +104,7 @@ install_missing() { # install_missing GROUP...
 # CMake looks for the libraries, because it knows where the user has put them.
 check_without_apt() { # check_without_apt GROUP...
   local preset='' status=0
-  PATH+=:/usr/sbin:/usr/lib/systemd # for nginx and systemd-resolved
+  PATH+=:/usr/sbin:/usr/lib/systemd # for nginx, systemd-resolved and Unbound
   tools/packages check "$@" || status=1
   [[ " $* " != *" library "* ]] || preset=actors
   [[ " $* " != *" build "* ]] || preset=release
@@ -165,6 +165,7 @@ need_test_servers() {
   need_unpacked etcdctl etcd-client
   need_unpacked nginx nginx
   need_unpacked systemd-resolved systemd-resolved systemd/systemd-resolved
+  need_unpacked unbound unbound sbin/unbound
 }
 
 # Sets MUSTER_PEERS to a directory with the programs that Debian lacks, unless the variable is already set.
