@@ -104,6 +104,7 @@ enum class found_by : std::uint8_t {
   configuration,  ///< the locator is listed in Ice.Default.Locator, or runs in this process
   discovery,      ///< the locator answered IceLocatorDiscovery
   referral,       ///< another locator reported this locator's endpoint
+  last_address,   ///< the locator's name does not resolve now, so any grid may have taken its address
 };
 
 struct outgoing {

@@ -63,6 +63,7 @@ replica_sessions::replica_sessions(context& shared, own_grid& grid)
 // --- Inputs ---
 
 void replica_sessions::handle_replica_found(const catalog::encoded_proxy& internal_proxy, found_by origin) {
+  if (origin == found_by::last_address && !grid_.database()) return;  // a new node could not recognize its grid
   auto* peer = find_or_add(internal_proxy);
   if (peer == nullptr) return;
   peer->is_found = true;

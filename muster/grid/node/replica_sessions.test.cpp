@@ -158,7 +158,7 @@ TEST(source, a_node_deletes_no_data_for_a_deposed_master_even_if_no_other_replic
 }
 
 TEST(source, a_running_node_obeys_a_master_of_another_database_only_if_its_configuration_names_it) {
-  for (const auto origin : {found_by::referral, found_by::discovery, found_by::configuration}) {
+  for (const auto origin : {found_by::referral, found_by::discovery, found_by::configuration, found_by::last_address}) {
     test_node node;
     node.assign(test_plan());
     node.core.handle_closed(node.link, "restart", node.now);
@@ -166,6 +166,14 @@ TEST(source, a_running_node_obeys_a_master_of_another_database_only_if_its_confi
                                     /*session_timeout=*/{}, origin);
     EXPECT_EQ(node.subscribes_to(other), origin == found_by::configuration);
   }
+}
+
+TEST(source, a_new_node_does_not_join_the_grid_at_an_address_that_dns_has_not_confirmed) {
+  test_node node;
+  node.core.handle_replica_found(proxy_at(1), found_by::last_address, node.now);
+  node.advance_time(10s);
+  EXPECT_TRUE(node.new_links.empty());
+  EXPECT_TRUE(node.subscribes_to(node.connect(/*port=*/1)));
 }
 
 TEST(source, a_starting_node_does_not_obey_a_strange_master_at_an_address_that_its_slave_lists) {

@@ -88,8 +88,7 @@ void replica_search::ask_at(const std::string& endpoint, known_locator& entry, c
                                                                    : entry.locator->ice_endpoints({address.endpoint}));
     known.is_exact = !keeps_name || found.size() == 1;
     if (std::exchange(known.has_pending_request, true)) continue;
-    // Any grid may have taken one of a name's last addresses, so an answer from there is trusted like a referral.
-    const auto origin = address.is_remembered ? grid_node::found_by::referral : entry.origin;
+    const auto origin = address.is_remembered ? grid_node::found_by::last_address : entry.origin;
     connector_->ask(address, {entry.locator, search_timeout, ask_for_replica_of(instance_name_)},
                     [this, endpoint, origin](const attempt_outcome& outcome) {
                       outcome ? handle_answer(endpoint, origin, *outcome) : handle_failure(endpoint, outcome.error());

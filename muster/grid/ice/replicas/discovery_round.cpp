@@ -177,7 +177,12 @@ void replica_transport::discovery_round::handle_slow_lookup(const std::string& n
 
 void replica_transport::discovery_round::ask_locator_at(const peer_address& address, const proxy& locator,
                                                         source origin, trail way) {
-  // Any grid may have taken one of a name's last addresses, so the configuration does not vouch for it.
+  // Any grid may have taken one of a name's last addresses, so the configuration does not vouch for it. An empty
+  // replica could not recognize its grid there, so it treats the name as unresolved.
+  if (address.is_remembered && !question_.from.history.has_database()) {
+    return ask_locator_at({address.listed, address.name, /*host=*/"", address.port, address.endpoint}, locator, origin,
+                          way);
+  }
   if (address.is_remembered) way.is_configured = false;
   for (const auto& [host, name] : request_.forgotten_replicas) {
     if (way.is_listed && (host == address.host || host == address.name)) way.forgotten.push_back(name);
