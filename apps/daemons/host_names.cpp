@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string>
 
-#include "muster/base/codec.hpp"
+#include "muster/base/record_codec.hpp"
 #include "muster/grid/daemon/settings/common_settings.hpp"
 #include "muster/grid/node/processes/state_file.hpp"
 #include "muster/os/host_addresses.hpp"
@@ -14,6 +14,11 @@ namespace {
 
 constexpr const char* host_names_file = "names";
 
+struct table_writer : record_writer<table_writer> {};
+struct table_reader : record_reader<table_reader> {
+  using record_reader::record_reader;
+};
+
 void listen_at_last_address(config::property_map& properties, const std::string& adapter) {
   const auto text = config::value_of(properties, adapter + ".Endpoints");
   const auto endpoints = config::resolved_endpoints(properties, text);
@@ -21,7 +26,7 @@ void listen_at_last_address(config::property_map& properties, const std::string&
   if (!os::is_network_name(name)) return;
   const auto found = os::resolve_host(name);
   const auto own = std::ranges::find_if(found.addresses, os::may_be_own_address);
-  if (!found.is_remembered() || !found.usable() || own == found.addresses.end()) return;
+  if (found.is_confirmed || own == found.addresses.end()) return;
   // Append a second -h option, because Ice uses the last one.
   properties[adapter + ".Endpoints"] = fmt::format(R"({} -h "{}")", text, *own);
   if (!properties.contains(adapter + ".PublishedEndpoints")) properties.try_emplace(adapter + ".PublishedHost", name);
@@ -32,14 +37,10 @@ void listen_at_last_address(config::property_map& properties, const std::string&
 void restore_host_names(const std::filesystem::path& directory) {
   const auto file = os::state_file{directory / host_names_file}.read();
   if (!file) return;
-  byte_reader in{file->content};
+  table_reader in{file->content};
   os::host_table stored;
-  for (auto count = in.count(/*item_bytes_min=*/2); count > 0; --count) {
-    auto& addresses = stored[std::string{in.string()}];
-    addresses.resize(in.count(/*item_bytes_min=*/1));
-    for (auto& address : addresses) address = in.string();
-  }
-  if (!in.failed()) os::restore_last_addresses(stored);
+  in.get(stored);
+  if (in.finish(host_names_file)) os::restore_last_addresses(stored);
 }
 
 void store_host_names(const std::filesystem::path& directory) {
@@ -47,13 +48,8 @@ void store_host_names(const std::filesystem::path& directory) {
   const os::state_file file{std::filesystem::absolute(directory / host_names_file, ignored)};
   os::keep_last_addresses([file](const os::host_table& names) {
     if (names.empty()) return file.remove();
-    byte_writer out;
-    out.size(names.size());
-    for (const auto& [name, addresses] : names) {
-      out.string(name);
-      out.size(addresses.size());
-      for (const auto& address : addresses) out.string(address);
-    }
+    table_writer out;
+    out.put(names);
     (void)file.save(std::move(out).take());  // the file is only a cache, and a failing disk is reported elsewhere
   });
 }

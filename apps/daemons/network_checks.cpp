@@ -33,7 +33,7 @@ result<void> check_own_host(const configured_host& own, const config::property_m
   const auto addresses = found.usable();
   if (!addresses) return fail(errc::unavailable, "{}: {}", own.setting, addresses.error().message);
   // Ice resolves the names of its endpoints itself, so their last addresses do not help.
-  if (own.needs == host_need::all_addresses && found.is_remembered()) {
+  if (own.needs == host_need::all_addresses && !found.is_confirmed) {
     return fail(errc::unavailable, "{}: the name servers have not confirmed the host name '{}'", own.setting, own.host);
   }
   if (own.needs == host_need::one_address && std::ranges::any_of(*addresses, os::may_be_own_address)) return {};

@@ -25,15 +25,13 @@
 namespace muster::os {
 namespace {
 
-using outcome = resolution::outcome;
-
 constexpr std::size_t running_lookups_max = 1024;
 constexpr std::size_t known_names_max = 2048;
 /// How long the answer of a slow lookup counts as current. It came too late for its callers, so the next ones get it.
 constexpr std::chrono::seconds late_answer_lifetime{30};
 
-resolution failure_of(const std::string& host, outcome state, std::string_view cause) {
-  return {state, {}, fmt::format("the host name '{}' cannot be resolved: {}", host, cause)};
+resolution failure_of(const std::string& host, std::string_view cause) {
+  return {.failure = fmt::format("the host name '{}' cannot be resolved: {}", host, cause)};
 }
 
 resolution query(const std::string& host) {
@@ -42,11 +40,10 @@ resolution query(const std::string& host) {
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* addresses = nullptr;
   if (const int status = ::getaddrinfo(host.c_str(), nullptr, &hints, &addresses); status != 0) {
-    const bool is_definite = status == EAI_NONAME || status == EAI_NODATA;
-    return failure_of(host, is_definite ? outcome::no_such_name : outcome::temporary_failure, ::gai_strerror(status));
+    return failure_of(host, ::gai_strerror(status));
   }
   const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner{addresses, &::freeaddrinfo};
-  resolution out{outcome::found};
+  resolution out{.is_confirmed = true};
   for (const addrinfo* entry = addresses; entry != nullptr; entry = entry->ai_next) {
     std::array<char, NI_MAXHOST> text{};
     if (::getnameinfo(entry->ai_addr, entry->ai_addrlen, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST) != 0) {
@@ -70,12 +67,13 @@ struct name_entry {
   bool is_kept{false};  ///< a caller uses the name's last addresses, so the entry outlives its lookup
   std::optional<resolution> last{};
   instant current_until{};  ///< set if `last` is the answer of a slow lookup
+  instant requested_at{};
   std::vector<waiter> waiters{};
 
   /// The answer for a caller that does not wait for the running lookup.
   [[nodiscard]] resolution interim_answer() const {
     auto out = *last;
-    if (out.state == outcome::found && now() >= current_until) out.state = outcome::pending;
+    out.is_confirmed &= now() < current_until;
     return out;
   }
 };
@@ -94,9 +92,13 @@ struct name_table {
   bool request(const std::string& host, waiter caller) {
     std::unique_lock lock{mutex};
     if (names.size() >= known_names_max && !names.contains(host)) {
-      std::erase_if(names, [](const auto& item) { return item.second.lookup == name_entry::stage::idle; });
+      // Forget the name that has been idle for the longest time. There is one, because fewer lookups may run.
+      names.erase(std::ranges::min_element(names, {}, [](const auto& item) {
+        return item.second.lookup == name_entry::stage::idle ? item.second.requested_at : instant_never;
+      }));
     }
     auto& entry = names[host];
+    entry.requested_at = now();
     entry.is_kept |= caller.takes_last_addresses;
     if (entry.lookup == name_entry::stage::idle && start_thread(host)) entry.lookup = name_entry::stage::running;
     if (caller.takes_last_addresses && entry.last && entry.lookup != name_entry::stage::running) {
@@ -131,8 +133,7 @@ struct name_table {
     if (takes_over(name_resolver::refresh_timeout)) {
       answer_from_memory(host);
       if (takes_over(name_resolver::lookup_timeout)) {
-        publish(host, failure_of(host, outcome::temporary_failure, "the name servers do not answer"),
-                name_entry::stage::slow);
+        publish(host, failure_of(host, "the name servers do not answer"), name_entry::stage::slow);
       }
     }
     publish(host, answer.get(), name_entry::stage::idle);
@@ -156,9 +157,8 @@ struct name_table {
     std::unique_lock lock{mutex};
     auto& entry = names.at(host);
     const auto before = entry.last.value_or(resolution{});
-    if (answer.is_remembered()) answer.addresses = before.addresses;
-    const auto stored = [](const resolution& one) { return one.usable().value_or(std::vector<std::string>{}); };
-    const bool must_save = entry.is_kept && !std::ranges::is_permutation(stored(before), stored(answer));
+    if (!answer.is_confirmed) answer.addresses = before.addresses;
+    const bool must_save = entry.is_kept && !std::ranges::is_permutation(before.addresses, answer.addresses);
     const bool is_late = std::exchange(entry.lookup, next) == name_entry::stage::slow;
     entry.current_until = is_late ? now() + late_answer_lifetime : instant{};
     entry.last = answer;
@@ -220,7 +220,7 @@ bool may_be_own_address(const std::string& host) {
 }
 
 result<std::vector<std::string>> resolution::usable() const {
-  if (state == outcome::no_such_name || addresses.empty()) return fail(error{errc::not_found, failure});
+  if (addresses.empty()) return fail(error{errc::not_found, failure});
   return addresses;
 }
 
@@ -235,12 +235,12 @@ name_resolver::~name_resolver() {
 void name_resolver::resolve(const std::string& host, const handler& on_done) {
   if (is_numeric_host(host)) return on_done(query(host));
   if (process_names().request(host, {this, /*takes_last_addresses=*/true, on_done})) return;
-  on_done(failure_of(host, outcome::temporary_failure, "too many lookups are running, or no thread can be started"));
+  on_done(failure_of(host, "too many lookups are running, or no thread can be started"));
 }
 
 bool name_resolver::look_up(const std::string& host, callback on_done) {
   const auto pass_on = [on_done = std::move(on_done)](const resolution& found) {
-    on_done(found.is_remembered() ? fail(error{errc::not_found, found.failure}) : found.usable());
+    on_done(found.is_confirmed ? found.usable() : fail(error{errc::not_found, found.failure}));
   };
   if (!is_numeric_host(host)) return process_names().request(host, {this, /*takes_last_addresses=*/false, pass_on});
   pass_on(query(host));
@@ -257,16 +257,13 @@ resolution resolve_host(const std::string& host) {
 result<std::vector<std::string>> addresses_of(const std::string& host) { return resolve_host(host).usable(); }
 
 void prefetch_host(const std::string& host) {
-  std::unique_lock lock{process_names().mutex};
-  if (process_names().names.contains(host)) return;
-  lock.unlock();
-  name_resolver{}.resolve(host, [](const resolution&) {});
+  if (!last_lookup_of(host)) name_resolver{}.resolve(host, [](const resolution&) {});
 }
 
-bool is_first_lookup_pending(const std::string& host) {
+std::optional<resolution> last_lookup_of(const std::string& host) {
   const std::lock_guard lock{process_names().mutex};
   const auto found = process_names().names.find(host);
-  return found != process_names().names.end() && !found->second.last && found->second.lookup != name_entry::stage::idle;
+  return found != process_names().names.end() ? found->second.last : std::nullopt;
 }
 
 void await_lookups() {
@@ -277,7 +274,7 @@ void await_lookups() {
 void restore_last_addresses(const host_table& stored) {
   const std::lock_guard lock{process_names().mutex};
   for (const auto& [host, addresses] : stored) {
-    process_names().names.try_emplace(host, name_entry{.is_kept = true, .last = {{outcome::pending, addresses}}});
+    process_names().names.try_emplace(host, name_entry{.is_kept = true, .last = resolution{addresses}});
   }
 }
 

@@ -1,9 +1,9 @@
 #pragma once
 
 #include <chrono>
-#include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -20,18 +20,15 @@ namespace muster::os {
 /// Returns false only if `host` is an IP address that certainly does not belong to this machine.
 [[nodiscard]] bool may_be_own_address(const std::string& host);
 
-/// What this process knows about a host name.
+/// What this process knows about a host name. It does not say whether the name exists, because no error code of
+/// getaddrinfo(3) proves that it does not.
 struct resolution {
-  enum class outcome : std::uint8_t { found, no_such_name, temporary_failure, pending };
-
-  outcome state{outcome::pending};
-  /// Numeric addresses in order of preference. Unless `state` is `found`, they come from the last lookup that
-  /// succeeded, and may belong to another host by now.
+  /// The numeric addresses from the last lookup that succeeded, in order of preference.
   std::vector<std::string> addresses{};
-  std::string failure{};  ///< why the last lookup failed
+  bool is_confirmed{false};  ///< that lookup is current; otherwise the addresses may belong to other hosts by now
+  std::string failure{};     ///< why the last lookup failed; empty if it succeeded
 
-  [[nodiscard]] bool is_remembered() const noexcept { return state != outcome::found; }
-  /// The addresses to use, which are the last ones while DNS is slow or down. Otherwise fails with `not_found`.
+  /// The addresses, whether or not they are confirmed. Fails with `not_found` if no lookup has ever succeeded.
   [[nodiscard]] result<std::vector<std::string>> usable() const;
 };
 
@@ -45,7 +42,7 @@ class name_resolver {
 
   /// How long `resolve` waits for a name that was looked up before.
   static constexpr std::chrono::milliseconds refresh_timeout{100};
-  /// After this time, a lookup counts as a temporary failure.
+  /// After this time, a lookup counts as failed.
   static constexpr std::chrono::seconds lookup_timeout{30};
 
   name_resolver() = default;
@@ -68,8 +65,8 @@ class name_resolver {
 
 /// Starts the name's first lookup, so that a later caller need not wait for it. Does nothing if there has been one.
 void prefetch_host(const std::string& host);
-/// Whether the name's first lookup is still running, so that nothing is known about the name yet.
-[[nodiscard]] bool is_first_lookup_pending(const std::string& host);
+/// The outcome of the name's latest lookup, or its restored addresses. Empty until the first lookup has ended.
+[[nodiscard]] std::optional<resolution> last_lookup_of(const std::string& host);
 /// Blocks until no lookup is running. Call it before a fork, which would leave the lookups' threads behind.
 void await_lookups();
 

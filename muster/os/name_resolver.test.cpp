@@ -31,6 +31,29 @@ TEST(name_resolver, says_which_name_is_unknown) {
   EXPECT_NE(addresses.error().message.find("nowhere.invalid"), std::string::npos);
 }
 
+TEST(name_resolver, keeps_the_last_addresses_of_a_name_that_seems_not_to_exist) {
+  // No name server is asked for a name with an empty label, so glibc reports EAI_NONAME in any network.
+  const host_table stored{{"gone..invalid", {"192.0.2.1"}}};
+  restore_last_addresses(stored);
+  name_resolver resolver;
+  EXPECT_FALSE(resolve_host(resolver, "gone..invalid")) << "health checks get no last addresses";
+  EXPECT_EQ(addresses_of("gone..invalid"), stored.begin()->second);
+  EXPECT_FALSE(last_lookup_of("gone..invalid").value().is_confirmed);
+  host_table saved;
+  keep_last_addresses([&](const host_table& all) { saved = all; });
+  keep_last_addresses(nullptr);
+  EXPECT_EQ(saved["gone..invalid"], stored.begin()->second);
+}
+
+TEST(name_resolver, does_not_forget_the_names_in_use_when_it_knows_too_many) {
+  host_table stored;
+  for (int i = 0; i < 3000; ++i) stored["old.." + std::to_string(i)] = {"192.0.2.1"};
+  restore_last_addresses(stored);
+  ASSERT_TRUE(addresses_of("old..0"));
+  EXPECT_FALSE(addresses_of("new..invalid"));
+  EXPECT_TRUE(addresses_of("old..0"));
+}
+
 TEST(name_resolver, can_be_destroyed_while_lookups_are_queued) {
   name_resolver resolver;
   std::promise<void> first_callback_ran;

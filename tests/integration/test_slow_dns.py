@@ -15,7 +15,7 @@ class NamedReplica(HostReplica):
     """Listens at a name that only the name server knows."""
 
     def endpoint(self, port):
-        return f"tcp -h {self.machine.name}.dns -p {port}"
+        return f"{self.protocol} -h {self.machine.name}.dns -p {port}"
 
 
 @needs_namespaces

@@ -41,6 +41,8 @@ class gateway_selector {
 
   /// Returns the current session with a gateway, or null if the guest has no gateway.
   [[nodiscard]] const welcomed* current() const noexcept { return stage_ == stage::visiting ? &current_ : nullptr; }
+  /// The name of the current or latest gateway. Empty if there has been none.
+  [[nodiscard]] const std::string& last_gateway() const noexcept { return current_.gateway.name; }
   /// The number of the guest's current session with a gateway or, between sessions, of the next one.
   [[nodiscard]] std::uint64_t number() const noexcept { return current_.visit; }
   /// Why the guest has no gateway. Empty if it has one, or if the seeds have not yet had enough time to answer.

@@ -116,7 +116,7 @@ class guest_actor final : public tunnel_actor {
     if (reader_->take_traffic()) selector_.handle_traffic(self.now());
     const gateway_selector::effects effects = selector_.poll_effects(self.now());
     for (const std::string& line : effects.disconnects) over_->disconnect(line);
-    for (const auto& [line, kind] : effects.calls) write(line, kind);
+    for (const auto& [line, kind] : effects.calls) write(line, kind, selector_.last_gateway());
     if (effects.has_lost_cluster) view_.handle_lost_cluster();
     if (effects.has_new_gateway) {
       update_links(self);

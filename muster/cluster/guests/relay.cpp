@@ -1,5 +1,6 @@
 #include "muster/cluster/guests/relay.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "muster/cluster/guests/refusals.hpp"
@@ -15,6 +16,15 @@ constexpr duration seek_timeout = std::chrono::seconds{5};
 /// Frames of the guest protocol are not sent while a connection has more than this many bytes queued. The rest of its
 /// queue is reserved for the members' own traffic.
 constexpr std::size_t queued_bytes_max = std::size_t{2} * 1024 * 1024;
+
+/// A guest that calls an unconfirmed address must have a seed in common with this member, or a gateway in its cluster.
+bool is_related(const signal& hello, const std::vector<std::string>& own_seeds, const member_snapshot& cluster) {
+  const std::string seeds{hello.body.begin(), hello.body.end()};
+  const auto is_shared = [&](const std::string& seed) { return seeds.contains(seed + '\n'); };
+  const auto was_gateway = [&](const member& one) { return one.node.name == hello.member; };
+  return seeds.empty() || std::ranges::any_of(own_seeds, is_shared) ||
+         std::ranges::any_of(cluster.members, was_gateway);
+}
 
 }  // namespace
 
@@ -71,9 +81,12 @@ std::string relay::admit(const std::string& line, const received_signal& hello, 
         certificate_name, stem_of(guest));
   }
   if (member_->is_shutting_down || member_->was_asked_to_leave) return "it is leaving";
-  const view_state view = member_->members.with([](const auto& snapshot) { return snapshot->view; });
-  if (view == view_state::gathering) return std::string{not_joined_refusal};
-  if (view == view_state::cut_off) return "the member cannot reach a majority of its cluster";
+  const auto known = member_->members.with([](const auto& snapshot) { return snapshot; });
+  if (known->view == view_state::gathering) return std::string{not_joined_refusal};
+  if (known->view == view_state::cut_off) return "the member cannot reach a majority of its cluster";
+  if (!is_related(hello.content, options_.seeds, *known)) {
+    return "the seed's name does not resolve, and the member at its last address may belong to another cluster";
+  }
   return tables_.with([&](tables& locked) -> std::string {
     if (locked.lines.size() >= options_.guests_max && !locked.lines.contains(line)) {
       return fmt::format("the member has reached its limit of {} guests (cluster.guests-max)", options_.guests_max);

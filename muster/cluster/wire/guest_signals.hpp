@@ -32,6 +32,8 @@ inline constexpr std::size_t followed_keys_max = 16'384;
 // --- Signals: single frames, which may be lost. ---
 
 enum class signal_kind : std::uint8_t {
+  /// `member` names the guest's last gateway. If the guest calls an address that DNS has not confirmed, the body has
+  /// the guest's seeds, each followed by a line feed.
   hello,
   welcome,  ///< answers `hello` and `ping`
   refused,  ///< rejects the guest; the body has the reason

@@ -8,6 +8,7 @@
 #include "muster/ice/cluster/node_certificate.hpp"
 #include "muster/net/tls_dial.hpp"
 #include "muster/net/tls_rejection.hpp"
+#include "muster/os/name_resolver.hpp"
 
 namespace muster::ice {
 namespace {
@@ -65,6 +66,19 @@ class handshake_watch {
   unsigned earlier_handshakes_;
   unsigned earlier_alerts_;
 };
+
+/// The endpoints that Ice must try for `endpoint`. Ice resolves a host name itself and remembers nothing, so this looks
+/// the name up too, and replaces it with its last addresses while lookups fail.
+std::string endpoints_to_dial(const config::endpoint_text& endpoint) {
+  const auto host = endpoint.host.value_or("");
+  const auto last = os::last_lookup_of(host).value_or(os::resolution{});
+  os::name_resolver{}.resolve(host, [](const os::resolution&) {});
+  std::string out;
+  for (const auto& one : last.is_confirmed || last.addresses.empty() ? std::vector{host} : last.addresses) {
+    out += ':' + net::format_endpoint(endpoint.transport, one, endpoint.port);
+  }
+  return out;
+}
 
 void close_connection(const Ice::ConnectionPtr& connection, Ice::ConnectionClose mode) noexcept {
   if (connection) connection->close(mode);
@@ -213,14 +227,13 @@ void cluster_link::try_next_endpoint(const std::shared_ptr<dial>& attempt) {
   const auto index = attempt->plan.current();
   if (!index) return handle_not_connected(*attempt);
   const config::endpoint_text& endpoint = endpoints_[*index];
-  const std::string text = net::format_endpoint(endpoint.transport, endpoint.host.value_or(""), endpoint.port);
   const auto self = shared_from_this();
   const auto on_failure = [self, attempt, watch = handshake_watch{endpoint}](const std::exception_ptr& exception) {
     if (!attempt->rejection) attempt->rejection = watch.rejection_behind(to_error(exception));
     self->handle_endpoint_failed(attempt, dial_failure_of(exception), to_text(exception));
   };
   try {
-    const auto proxy = communicator_->stringToProxy("node -o:" + text)
+    const auto proxy = communicator_->stringToProxy("node -o" + endpoints_to_dial(endpoint))
                            ->ice_collocationOptimized(false)
                            // Use the address as the connection id, so that two addresses with a common endpoint do not
                            // share a connection.

@@ -17,7 +17,7 @@ _SERVER_FAILURE, _NO_SUCH_NAME = 2, 3
 class NameServer(contextlib.ExitStack):
     """Replaces /etc/resolv.conf in the test's mount namespace. Names in /etc/hosts still come first."""
 
-    def __init__(self, network: Namespaces) -> None:
+    def __init__(self, network: Namespaces, sources: str = "files dns") -> None:
         super().__init__()
         self.names: dict[str, list[str]] = {}
         self.is_failing = False
@@ -25,7 +25,7 @@ class NameServer(contextlib.ExitStack):
         self._silent_address = network.add_own_address(252)
         self._listen(self._silent_address)
         threading.Thread(target=self._serve, args=(self._listen(self._address),), daemon=True).start()
-        self._replace("/etc/nsswitch.conf").write_text("passwd: files\ngroup: files\nhosts: files dns\n")
+        self._replace("/etc/nsswitch.conf").write_text(f"passwd: files\ngroup: files\nhosts: {sources}\n")
         self._resolv_conf = self._replace("/etc/resolv.conf")
         self._resolv_conf.write_text(f"nameserver {self._address}\n")
 
