@@ -88,6 +88,12 @@ address_state state_of_address(const std::string& host) {
   return out;
 }
 
+bool may_be_own_address(const std::string& host) {
+  if (state_of_address(host) == address_state::own) return true;
+  // Look again, because the kernel's list may skip an address if another one is removed while it is being read.
+  return state_of_address(host) == address_state::own;
+}
+
 std::string source_address_toward(const std::string& numeric_host) {
   const auto target = native_address::parse(numeric_host, /*any port:*/ 4061);
   if (!target) return {};

@@ -41,6 +41,8 @@ enum class address_state : std::uint8_t { foreign, tentative, own };
 /// Whether an interface has this IP address. The wildcards count as `own`. So does a host name, and any address if the
 /// interfaces cannot be read, because that is no evidence that it is foreign.
 [[nodiscard]] address_state state_of_address(const std::string& host);
+/// Returns false only if `host` is an IP address that this machine certainly cannot use at present.
+[[nodiscard]] bool may_be_own_address(const std::string& host);
 
 /// The address from which this machine would reach `numeric_host`. Empty if it has no route. No packet is sent.
 [[nodiscard]] std::string source_address_toward(const std::string& numeric_host);

@@ -7,7 +7,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cerrno>
 #include <condition_variable>
 #include <cstddef>
 #include <future>
@@ -19,7 +18,7 @@
 #include <utility>
 
 #include "muster/os/clock.hpp"
-#include "muster/os/file.hpp"
+#include "muster/os/native_address.hpp"
 #include "muster/os/thread_start.hpp"
 
 namespace muster::os {
@@ -45,11 +44,8 @@ resolution query(const std::string& host) {
   const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner{addresses, &::freeaddrinfo};
   resolution out{.is_confirmed = true};
   for (const addrinfo* entry = addresses; entry != nullptr; entry = entry->ai_next) {
-    std::array<char, NI_MAXHOST> text{};
-    if (::getnameinfo(entry->ai_addr, entry->ai_addrlen, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST) != 0) {
-      continue;
-    }
-    if (std::ranges::count(out.addresses, text.data()) == 0) out.addresses.emplace_back(text.data());
+    const auto address = native_address::copy_of(entry->ai_addr).transform(&native_address::host);
+    if (address && !std::ranges::contains(out.addresses, *address)) out.addresses.push_back(*address);
   }
   return out;
 }
@@ -206,17 +202,6 @@ bool is_numeric_host(const std::string& host) {
   const std::string address = host.substr(0, host.find('%'));
   return ::inet_pton(AF_INET, address.c_str(), ignored.data()) == 1 ||
          ::inet_pton(AF_INET6, address.c_str(), ignored.data()) == 1;
-}
-
-bool may_be_own_address(const std::string& host) {
-  addrinfo hints{};
-  hints.ai_flags = AI_NUMERICHOST;
-  hints.ai_socktype = SOCK_DGRAM;
-  addrinfo* found = nullptr;
-  if (::getaddrinfo(host.c_str(), nullptr, &hints, &found) != 0) return true;
-  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owned{found, &::freeaddrinfo};
-  const file_descriptor probe{::socket(found->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
-  return !probe || ::bind(probe.get(), found->ai_addr, found->ai_addrlen) == 0 || errno != EADDRNOTAVAIL;
 }
 
 result<std::vector<std::string>> resolution::usable() const {

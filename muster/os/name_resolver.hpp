@@ -17,9 +17,6 @@ namespace muster::os {
 /// True if `host` is an IPv4 or IPv6 address, and false if it is a name that must be looked up.
 [[nodiscard]] bool is_numeric_host(const std::string& host);
 
-/// Returns false only if `host` is an IP address that certainly does not belong to this machine.
-[[nodiscard]] bool may_be_own_address(const std::string& host);
-
 /// What this process knows about a host name. It does not say whether the name exists, because no error code of
 /// getaddrinfo(3) proves that it does not.
 struct resolution {

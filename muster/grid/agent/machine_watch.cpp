@@ -5,7 +5,7 @@
 
 #include "muster/grid/daemon/metrics/agent_metrics.hpp"
 #include "muster/os/clock.hpp"
-#include "muster/os/name_resolver.hpp"
+#include "muster/os/host_addresses.hpp"
 
 namespace muster::agent_runtime {
 
