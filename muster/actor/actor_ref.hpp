@@ -11,6 +11,7 @@
 #include <variant>
 
 #include "muster/actor/kernel/endpoint.hpp"
+#include "muster/actor/kernel/process_state.hpp"
 #include "muster/actor/trace.hpp"
 #include "muster/base/invariant.hpp"
 
@@ -18,7 +19,11 @@ namespace muster {
 
 namespace actor_kernel {
 struct refs;
-}
+
+/// True if the endpoint's actor system was made before a `fork` of which this process is the child. The first refusal
+/// is logged to standard error, because `tell` cannot report it.
+[[nodiscard]] bool refuses_after_fork(const endpoint& to);
+}  // namespace actor_kernel
 
 /// An untyped actor ref, which can be compared, printed, watched and stopped. A default-constructed ref is null. Null
 /// refs are equal to each other and sort first.
@@ -111,6 +116,8 @@ struct refs {
   /// Like `actor_ref::tell`, and returns the outcome. The ref must not be null.
   template <typename M>
   static tell_outcome tell(const actor_ref<M>& ref, std::type_identity_t<M>&& message, send_mode mode = {}) {
+    const bool is_child = fork_count.load(std::memory_order_relaxed) != 0;
+    if (is_child && refuses_after_fork(*ref.target_)) return tell_outcome::stopped;
     return ref.typed_acceptor()(*ref.target_, std::move(message), mode);
   }
 };
@@ -140,7 +147,7 @@ class actor_ref : public any_ref {
   /// Moves the message into the actor's mailbox; a local message is never serialised. If the actor has stopped or its
   /// mailbox is full, the message becomes a dead letter. Does nothing on a null ref.
   void tell(M&& message) const {
-    if (target_) (void)typed_acceptor()(*target_, std::move(message), actor_kernel::send_mode{});
+    if (target_) (void)actor_kernel::refs::tell(*this, std::move(message));
   }
   /// Sends a copy. This is a template so that M may be incomplete, as in `struct ping { actor_ref<ping> reply_to; }`.
   template <std::same_as<M> N>
@@ -159,8 +166,8 @@ class actor_ref : public any_ref {
   /// cannot be sent to another node) or `invalid_argument` (null ref).
   [[nodiscard]] result<void> try_tell(M message) const {  // NOLINT(performance-unnecessary-value-param): it is moved
     if (!target_) return fail(errc::invalid_argument, "cannot send a message to a null ref");
-    return actor_kernel::to_result(typed_acceptor()(*target_, std::move(message), {actor_kernel::on_refusal::report}),
-                                   *target_);
+    return actor_kernel::to_result(
+        actor_kernel::refs::tell(*this, std::move(message), {actor_kernel::on_refusal::report}), *target_);
   }
 
   /// Returns a ref for messages of type N if the actor accepts them. The check happens at run time.

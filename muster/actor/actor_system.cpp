@@ -43,18 +43,21 @@ std::shared_ptr<actor_kernel::kernel_state> make_kernel(actor_system& owner, std
 actor_system& actor_kernel::system_of(const cell& actor) {
   // Throw instead of returning a dangling reference: an actor that is still busy when the shutdown times out may
   // outlive its actor system.
-  if (actor.kernel().has_stopped()) throw refused{{errc::unavailable, "the actor system has stopped"}};
+  if (actor.kernel().has_stopped()) throw refused{actor.kernel().stopped_error()};
   return actor.kernel().owner();
 }
 
 actor_system::actor_system(std::string name, const actor_system_options& options)
-    : executor_{options.runs_on},
-      shutdown_timeout_{options.shutdown_timeout},
-      kernel_{make_kernel(*this, std::move(name), options)} {}
+    : executor_{options.runs_on}, kernel_{make_kernel(*this, std::move(name), options)} {}
 
 actor_system::~actor_system() {
+  if (kernel_->is_abandoned()) return;
+  MUSTER_INVARIANT(kernel_->has_stopped() || kernel_->can_wait(),
+                   "a running actor_system cannot be destroyed on a thread of its pool or in a step of its shutdown; "
+                   "call begin_shutdown there, and destroy it on another thread");
+  kernel_->discard_steps();
   // The result can be ignored: actors that did not stop in time have been logged.
-  (void)kernel_->shutdown(shutdown_timeout_);
+  (void)kernel_->shutdown();
   kernel_->wait_for_log();
 }
 

@@ -63,7 +63,8 @@ class actor_system : public actor_kernel::spawning<actor_system> {
  public:
   /// Throws `refused` if the name or an option is invalid.
   actor_system(std::string name, const actor_system_options& options);
-  /// Calls `shutdown` with `shutdown_timeout`. Do not destroy the system from inside an actor.
+  /// Calls `shutdown` with `shutdown_timeout`. Destroying a running system on a thread of its pool aborts the
+  /// process. Does nothing during a call of `std::exit` by a handler, or in the child of a `fork`.
   ~actor_system();
   actor_system(const actor_system&) = delete;
   actor_system& operator=(const actor_system&) = delete;
@@ -163,12 +164,12 @@ class actor_system : public actor_kernel::spawning<actor_system> {
 
   // --- shutdown ---
 
-  /// Starts the shutdown and returns immediately. The steps are:
-  /// 1. In a cluster, remove this node's actors from the receptionist. Wait until other nodes stop sending, but at most
-  ///    for `cluster::options::drain_timeout`.
+  /// Starts the shutdown and returns immediately. Its phases are:
+  /// 1. Run the steps from `service_host::before_leaving`. Then, in a cluster, remove this node's actors from the
+  ///    receptionist. Wait until other nodes stop sending, but at most for `cluster::options::drain_timeout`.
   /// 2. Let the actors finish their open requests and asks, and the messages that follow from them. This takes at most
   ///    80% of the timeout, and half of it for work that only waits. Requests of other nodes are refused meanwhile.
-  /// 3. Stop the actors below /user, each after its queued messages and its children. From this step on, actors can
+  /// 3. Stop the actors below /user, each after its queued messages and its children. From this phase on, actors can
   ///    still spawn children, but no top-level actor can be spawned.
   /// 4. Stop the actors below /system, one at a time.
   void begin_shutdown();
@@ -176,7 +177,7 @@ class actor_system : public actor_kernel::spawning<actor_system> {
   /// Starts the shutdown and waits up to `timeout`. For the first 90% of that time, actors may handle their queued
   /// messages; then they only finish their current message. If actors are still busy at the timeout, fails with
   /// a `timed_out` error that names them. Those actors get no more messages, but their threads cannot be interrupted.
-  /// Do not call this from inside an actor.
+  /// On a thread of the system's pool or in a step of the shutdown, it starts the shutdown and fails at once.
   [[nodiscard]] result<void> shutdown(any_duration timeout);
 
   /// Internal: tells `spawn` to create actors below /user.
@@ -189,7 +190,6 @@ class actor_system : public actor_kernel::spawning<actor_system> {
 
   // Declared before `kernel_`, so that the executor is destroyed after the kernel that uses it.
   const std::shared_ptr<actor_executor> executor_;
-  const duration shutdown_timeout_;
   const std::shared_ptr<actor_kernel::kernel_state> kernel_;
 };
 

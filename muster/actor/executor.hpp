@@ -111,6 +111,11 @@ class actor_executor {
   /// then call `notify`. Must not be called during a turn.
   [[nodiscard]] virtual bool wait(const std::atomic<bool>& flag, instant deadline) = 0;
   virtual void notify() = 0;
+  /// True if the caller runs in a turn on one of this executor's threads, so that it would wait for itself.
+  [[nodiscard]] virtual bool is_own_thread() const noexcept { return false; }
+  /// The value of `actor_kernel::fork_count` when the executor started its threads. The default is for an executor
+  /// without threads, which also works after a `fork`.
+  [[nodiscard]] virtual std::uint32_t forks_at_start() const noexcept { return UINT32_MAX; }
 };
 
 }  // namespace muster

@@ -29,9 +29,14 @@ tell_outcome outcome_of(errc code) noexcept {
 
 }  // namespace
 
-decoding_scope::decoding_scope(std::string_view path, const actor_address* address, endpoint* receiver,
-                               instant arrival) noexcept
-    : outer_{std::exchange(decoding, this)}, path_{path}, address_{address}, receiver_{receiver}, arrival_{arrival} {}
+decoding_scope::decoding_scope(std::string_view path, const actor_address* address, endpoint* receiver, instant arrival,
+                               instant deadline) noexcept
+    : outer_{std::exchange(decoding, this)},
+      path_{path},
+      address_{address},
+      receiver_{receiver},
+      arrival_{arrival},
+      deadline_{deadline} {}
 
 decoding_scope::~decoding_scope() { decoding = outer_; }
 
@@ -67,7 +72,8 @@ void remote_target::handle_ref_received() {
   // stop was already waiting in `drain_work`. These actors still accept requests then, and a steady stream of such
   // requests would keep the stop from finishing.
   if (!asked_path_.empty() && kernel_->is_draining()) return;
-  owed_ = kernel_->owed_answers.add(decoding != nullptr ? decoding->path_ : "");
+  auto& owed = kernel_->owed_answers;
+  owed_ = decoding != nullptr ? owed.add(decoding->path_, decoding->deadline_) : owed.add("", instant_never);
 }
 
 void remote_target::discharge() noexcept {

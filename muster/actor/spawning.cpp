@@ -101,6 +101,7 @@ result<void> add_and_start(const boost::intrusive_ptr<cell>& new_cell, cell* par
   if (parent != nullptr && (!parent->life().cycle().is_alive() || parent->life().cycle().is_ending())) {
     return fail(errc::unavailable, "{} is stopping and cannot spawn new children", parent->path());
   }
+  if (new_cell->kernel().is_inherited()) return fail(new_cell->kernel().stopped_error());
   auto& executor = new_cell->shared_kernel()->executor();
   const bool has_own_thread = new_cell->turns() == turn_kind::own_thread;
   if (has_own_thread) {

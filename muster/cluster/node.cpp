@@ -75,6 +75,8 @@ std::string_view node::why_not_ready() const {
   // singletons and entities have been handed off.
   const auto current = state();
   if (current->is_shutting_down || current->was_asked_to_leave) return "it is leaving";
+  const auto kernel = current->kernel.lock();
+  if (kernel && kernel->is_shutting_down()) return "its program is shutting down";
   const auto snapshot = members();
   if (snapshot->phase == phase::joining) return "it has not joined its cluster yet";
   if (snapshot->phase != phase::joined) return "it was forced to leave its cluster";

@@ -1,11 +1,14 @@
 #include "muster/os/actor_pool.hpp"
 
+#include <pthread.h>
+
 #include <algorithm>
 #include <condition_variable>
 #include <mutex>
 #include <thread>
 #include <utility>
 
+#include "muster/actor/kernel/process_state.hpp"
 #include "muster/actor/kernel/turn_watch.hpp"
 #include "muster/base/refused.hpp"
 #include "muster/os/clock.hpp"
@@ -14,6 +17,7 @@
 #include "muster/os/own_threads.hpp"
 #include "muster/os/pool_monitor.hpp"
 #include "muster/os/processors.hpp"
+#include "muster/os/thread_start.hpp"
 #include "muster/os/turn_threads.hpp"
 
 namespace muster::os {
@@ -21,6 +25,22 @@ namespace {
 
 constexpr std::size_t threads_max = 1024;
 constexpr std::chrono::microseconds spin_max{1'000'000};
+
+/// Returns `fork_count`, and makes sure that each later `fork` raises it in the child.
+std::uint32_t count_forks() {
+  static pthread_once_t once = PTHREAD_ONCE_INIT;
+  pthread_once(&once,
+               [] { pthread_atfork(/*prepare=*/nullptr, /*parent=*/nullptr, [] { ++actor_kernel::fork_count; }); });
+  return actor_kernel::fork_count;
+}
+
+/// The deleter of a pool. Its destructor joins the threads, which is impossible on one of them or in the child of a
+/// `fork`.
+void destroy_pool(const actor_pool* pool) {
+  if (pool->forks_at_start() < actor_kernel::fork_count || actor_kernel::is_exit_in_progress) return;
+  if (!pool->is_own_thread()) return delete pool;
+  if (auto thread = try_start_thread("actors-end", [pool] { delete pool; })) thread->detach();
+}
 
 }  // namespace
 
@@ -62,7 +82,7 @@ result<std::shared_ptr<actor_pool>> actor_pool::make(options settings) {
   }
   const std::size_t threads = settings.threads != 0 ? settings.threads : usable_processors();
   try {
-    return std::shared_ptr<actor_pool>{new actor_pool{settings, threads}};
+    return std::shared_ptr<actor_pool>{new actor_pool{settings, threads}, destroy_pool};
   } catch (const refused& failure) {
     return fail(failure.cause());
   }
@@ -71,6 +91,7 @@ result<std::shared_ptr<actor_pool>> actor_pool::make(options settings) {
 actor_pool::actor_pool(const options& settings, std::size_t threads)
     : thread_count_{threads},
       allows_inline_turns_{settings.tellers_help},
+      forks_at_start_{count_forks()},
       parts_{std::make_unique<parts>(*this, settings)} {
   parts_->monitor.start(parts_->shared, parts_->watch, settings.name + "-time");
 }
@@ -88,6 +109,8 @@ result<void> actor_pool::admit(runnable& turn) { return parts_->dedicated.admit(
 void actor_pool::dismiss(runnable& turn) { parts_->dedicated.dismiss(turn); }
 
 void actor_pool::submit(runnable& turn) {
+  // In the child of a `fork`, no thread could run the turn, and one of the parent's may have held the queue's lock.
+  if (forks_at_start_ < actor_kernel::fork_count.load(std::memory_order_relaxed)) return;
   turn.turns() == turn_kind::own_thread ? parts_->dedicated.execute(turn) : parts_->shared.execute(turn);
 }
 
@@ -113,6 +136,8 @@ void actor_pool::execute_here(runnable& turn) {
 }
 
 bool actor_pool::is_at_teller() const noexcept { return next_slot::is_on_sender_thread(this); }
+
+bool actor_pool::is_own_thread() const noexcept { return next_slot::is_in_turn(this); }
 
 void actor_pool::hand_over() {
   if (runnable* const next = next_slot::take(this)) submit(*next);
@@ -143,7 +168,8 @@ void actor_pool::wake_at(instant deadline, std::shared_ptr<runnable> turn) {
 bool actor_pool::wait(const std::atomic<bool>& flag, instant deadline) {
   std::unique_lock lock{parts_->wait_mutex};
   const auto is_set = [&] { return flag.load(std::memory_order_acquire); };
-  if (deadline == instant_never) {
+  // The standard library may convert the deadline to the wall clock, which overflows for one that is centuries away.
+  if (deadline > now() + std::chrono::years{100}) {
     parts_->notified.wait(lock, is_set);
     return true;
   }

@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <thread>  // unused here, but existing programs rely on this include for std::jthread
@@ -29,7 +30,9 @@ class socket_poller;
 /// `runnable` that was passed to `wake_at`, once its deadline arrives.
 ///
 /// Signals are masked in all these threads (signals.hpp). The destructor runs the queued turns and joins the threads.
-/// It must run after the actor systems have stopped, and not on one of the pool's threads.
+/// It must run after the actor systems have stopped. If one of the pool's own threads drops the last pointer to the
+/// pool, a new thread destroys it. It is never destroyed in the child of a `fork`, or while a handler calls
+/// `std::exit`.
 class actor_pool final : public actor_executor {
  public:
   struct options {
@@ -70,6 +73,8 @@ class actor_pool final : public actor_executor {
   void wake_at(instant deadline, std::shared_ptr<runnable> turn) override;
   [[nodiscard]] bool wait(const std::atomic<bool>& flag, instant deadline) override;
   void notify() override;
+  [[nodiscard]] bool is_own_thread() const noexcept override;
+  [[nodiscard]] std::uint32_t forks_at_start() const noexcept override { return forks_at_start_; }
 
   [[nodiscard]] std::size_t threads() const noexcept { return thread_count_; }
   /// Changes the time after which a handler is logged as slow; see `options::slow_turn`.
@@ -87,6 +92,7 @@ class actor_pool final : public actor_executor {
 
   const std::size_t thread_count_;
   const bool allows_inline_turns_;
+  const std::uint32_t forks_at_start_;
   const std::unique_ptr<parts> parts_;
 };
 

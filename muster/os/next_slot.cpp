@@ -64,4 +64,6 @@ void next_slot::record_pause() noexcept { last_send_time = {}; }
 
 bool next_slot::is_on_sender_thread(const void* pool) noexcept { return running.pool == pool && running.is_on_sender; }
 
+bool next_slot::is_in_turn(const void* pool) noexcept { return running.pool == pool; }
+
 }  // namespace muster::os

@@ -42,6 +42,8 @@ class next_slot {
   static void record_pause() noexcept;
   /// True if this thread is running a turn of `pool` inline, inside its own call of `tell`.
   [[nodiscard]] static bool is_on_sender_thread(const void* pool) noexcept;
+  /// True if this thread is running a turn of `pool`.
+  [[nodiscard]] static bool is_in_turn(const void* pool) noexcept;
 };
 
 }  // namespace muster::os

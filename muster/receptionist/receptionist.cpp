@@ -95,7 +95,7 @@ any_listing handle::lookup(const any_key& key) const {
 void handle::find_complete(const any_key& key, duration timeout,
                            std::function<void(const result<any_listing>&)> on_done) const {
   // Check for a stopped system before asking, because a handle may outlive its actor system and that system's executor.
-  if (kernel()->has_stopped()) return on_done(fail(errc::unavailable, "the actor system has stopped"));
+  if (kernel()->has_stopped()) return on_done(fail(kernel()->stopped_error()));
   actor_kernel::ask<any_listing>(
       kernel(), ref_, [&](const actor_ref<any_listing>& reply_to) { return find{key, reply_to}.when_complete(); },
       timeout,

@@ -43,8 +43,6 @@ class routee_watch final : public actor<actor_ref<attempt_due>> {
   duration delay_;
 };
 
-error stopped_error() { return {errc::unavailable, "the actor system has stopped"}; }
-
 }  // namespace
 
 routed_ask::routed_ask(std::shared_ptr<actor_kernel::kernel_state> kernel, duration timeout, actor_kernel::cell* asker)
@@ -55,7 +53,7 @@ routed_ask::routed_ask(std::shared_ptr<actor_kernel::kernel_state> kernel, durat
 
 void routed_ask::attempt() {
   // Fail if the actor system has stopped. Check before using the executor, because a router may outlive both.
-  if (kernel_->has_stopped()) return give_up(stopped_error());
+  if (kernel_->has_stopped()) return give_up(kernel_->stopped_error());
   // Fail the ask if the asking actor has stopped. That actor may be a singleton that has lost its lease, so nothing may
   // be sent on its behalf.
   if (asker_ != nullptr && asker_->is_stopped()) {
@@ -95,13 +93,14 @@ void routed_ask::attempt_after(duration delay) {
   const auto watch =
       actor_kernel::spawn_class_at<routee_watch>({.kernel = kernel_, .tree_level = actor_kernel::cell::level::system},
                                                  /*options=*/{}, "routed ask", weak_from_this(), start_, delay);
-  if (!watch) return give_up(stopped_error());
+  if (!watch) return give_up(kernel_->stopped_error());
+  auto on_due = [self = shared_from_this()](const result<attempt_due>& due) {
+    if (due) return self->attempt_again();
+    if (due.error().code == errc::timed_out) return self->give_up_unsent(self->last_error());
+    self->give_up(self->kernel_->stopped_error());
+  };
   actor_kernel::ask<attempt_due>(kernel_, *watch, std::identity{}, deadline_ - kernel_->executor().now(),
-                                 [self = shared_from_this()](const result<attempt_due>& due) {
-                                   if (due) return self->attempt_again();
-                                   if (due.error().code != errc::timed_out) return self->give_up(stopped_error());
-                                   self->give_up_unsent(self->last_error());
-                                 });
+                                 std::move(on_due));
 }
 
 void routed_ask::give_up_unsent(error cause) {

@@ -1,6 +1,10 @@
 #include "muster/receptionist/service_host.hpp"
 
 #include <limits>
+#include <string>
+#include <vector>
+
+#include <fmt/ranges.h>
 
 #include "muster/actor/kernel/kernel_state.hpp"
 
@@ -13,6 +17,21 @@ service_host::service_host(actor_system& system, std::shared_ptr<muster::cluster
 
 void service_host::begin_turns_at(std::uint32_t first_turn) const noexcept {
   for (auto& counter : system_->kernel()->routing_counters()) counter.store(first_turn, std::memory_order_relaxed);
+}
+
+void service_host::before_leaving(std::function<void()> step) const { system_->kernel()->add_step(std::move(step)); }
+
+result<void> service_host::finish() const {
+  const auto kernel = system_->kernel();
+  if (auto stopped = kernel->shutdown(); !stopped) return stopped;
+  std::vector<std::string> counts;
+  for (std::size_t index = 0; index < dead_letter_reasons; ++index) {
+    const auto reason = static_cast<dead_letter_reason>(index);
+    const std::uint64_t count = kernel->dead_letter_sink().count(reason);
+    if (count != 0) counts.push_back(fmt::format("{} {}", count, to_string(reason)));
+  }
+  if (counts.empty()) return kernel->check_nothing_dropped();
+  return fail(errc::unavailable, "not all messages were delivered (dead letters: {})", fmt::join(counts, ", "));
 }
 
 void service_host::check_may_offer(const any_key& key) const {

@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <string_view>
 #include <type_traits>
@@ -88,6 +89,20 @@ class service_host {
   auto spawn(const Options& options, Args&&... args) const {
     return system_->spawn<T>(options, std::forward<Args>(args)...);
   }
+
+  /// Adds a step that the shutdown calls before the node leaves, such as draining an HTTP server. Meanwhile the node is
+  /// not ready, but its actors and asks work as usual. The step that was added last runs first. The shutdown timeout
+  /// begins after the steps, so a step must limit its own waits. If a step throws, the shutdown continues and then
+  /// fails.
+  ///
+  /// The steps run on the thread that calls `node::run`, `finish` or `actor_system::shutdown`. If `begin_shutdown`
+  /// comes before these, they run on a thread of the pool. A destructor skips them, because the objects that they use
+  /// may already be destroyed.
+  void before_leaving(std::function<void()> step) const;
+  /// Shuts the node down and waits for that; a batch job calls this instead of `node::run`. Fails like
+  /// `actor_system::shutdown`, if the shutdown has dropped work, or if any message has become a dead letter since the
+  /// node started.
+  [[nodiscard]] result<void> finish() const;
 
   /// True if the node is a guest: it can call a cluster's services, but is not a member and cannot offer any.
   [[nodiscard]] bool is_guest() const noexcept { return receptionist_.is_guest(); }

@@ -1,20 +1,20 @@
 #include "muster/runtime/node.hpp"
 
+#include <atomic>
 #include <cstdio>
 #include <cstdlib>
-#include <optional>
 #include <utility>
 
-#include <fmt/ranges.h>
+#include <fmt/format.h>
 
 #include "muster/actor/kernel/kernel_state.hpp"
 #include "muster/base/ascii.hpp"
 #include "muster/base/control_characters.hpp"
-#include "muster/cluster/readiness.hpp"
 #include "muster/config/endpoint_text.hpp"
 #include "muster/os/actor_pool.hpp"
 #include "muster/os/entropy.hpp"
 #include "muster/os/stop_request.hpp"
+#include "muster/os/thread_start.hpp"
 #include "muster/runtime/node_arguments.hpp"
 
 namespace muster {
@@ -48,21 +48,23 @@ event_log* choose_log(const node_options& options, const config::property_map& p
 
 struct node::parts {
   parts(muster::cluster::join_options settings, const node_options& wanted)
-      : shutdown_timeout{wanted.shutdown_timeout},
-        handles_signals{wanted.handles_signals},
+      : handles_signals{wanted.handles_signals},
         system{"muster",
                {.runs_on = make_pool(wanted),
                 .log = choose_log(wanted, settings.properties),
-                .shutdown_timeout = shutdown_timeout,
+                .shutdown_timeout = wanted.shutdown_timeout,
                 .hooks = wanted.hooks}} {
-    system.kernel()->on_shutdown([this] { stop.make(); });
+    system.kernel()->on_shutdown([this] {
+      stop.make();
+      return is_running.load();
+    });
     settings.properties.try_emplace("cluster.rejoin", "true");
     const auto options = muster::receptionist::options{wanted.receptionist}.add_configuration(settings.properties);
     cluster = muster::cluster::join(system, std::move(settings));
     muster::receptionist::start(system, cluster, options);
   }
 
-  static std::unique_ptr<parts> from_command_line(std::span<const char* const> words,
+  static std::shared_ptr<parts> from_command_line(std::span<const char* const> words,
                                                   muster::cluster::join_options settings, const node_options& options) {
     std::string program = words.empty() ? "node" : words.front();
     program.erase(0, program.rfind('/') + 1);
@@ -73,7 +75,7 @@ struct node::parts {
     read->properties.merge(settings.properties);
     settings.properties = std::move(read->properties);
     try {
-      auto out = std::make_unique<parts>(std::move(settings), options);
+      auto out = std::make_shared<parts>(std::move(settings), options);
       out->program = program;
       out->words = std::move(read->words);
       if (out->cluster->is_guest()) return out;
@@ -84,38 +86,12 @@ struct node::parts {
     }
   }
 
-  /// Runs the steps from `before_leaving`, and returns the first failure.
-  result<void> run_leaving_steps() {
-    cluster->readiness().await(muster::cluster::readiness::need::no_shutdown);
-    result<void> outcome;
-    const auto note_failure = [&](std::string_view cause) {
-      if (outcome) outcome = fail(errc::unavailable, "a step of the shutdown threw an exception: {}", printable(cause));
-    };
-    // Take one step at a time, because a step may add another.
-    const auto take_newest = [](auto& steps) -> std::optional<std::function<void()>> {
-      if (steps.empty()) return std::nullopt;
-      auto newest = std::move(steps.back());
-      steps.pop_back();
-      return newest;
-    };
-    while (const auto step = leaving_steps.with(take_newest)) {
-      try {
-        (*step)();
-      } catch (const std::exception& thrown) {
-        note_failure(thrown.what());
-      } catch (...) {
-        note_failure("it is not a std::exception");
-      }
-    }
-    return outcome;
-  }
-
   std::string program{"node"};
   std::vector<std::string> words;
   os::stop_request stop;  ///< declared before `system`, because actors may use it until the system has stopped
-  const duration shutdown_timeout;
+  std::atomic<bool> is_running{false};  ///< true once `run` waits, and will therefore call `shutdown`
   const bool handles_signals;
-  actor_kernel::guarded<std::vector<std::function<void()>>> leaving_steps;
+  std::shared_ptr<parts> self;  ///< set if these parts must outlive the node
   actor_system system;
   std::shared_ptr<muster::cluster::node> cluster;
 };
@@ -126,16 +102,28 @@ node::node(int argc, const char* const* argv, muster::cluster::join_options sett
 node::node(int argc, const char* const* argv) : node{argc, argv, {}} {}
 
 node::node(muster::cluster::join_options settings, const node_options& options)
-    : node{std::make_unique<parts>(std::move(settings), options)} {}
+    : node{std::make_shared<parts>(std::move(settings), options)} {}
 
-node::node(std::unique_ptr<parts> started)
+node::node(std::shared_ptr<parts> started)
     : service_host{started->system, started->cluster}, parts_{std::move(started)} {
   // Start the round robin at a random position. Otherwise all short-lived programs that make one call would choose the
   // same instance.
   begin_turns_at(static_cast<std::uint32_t>(os::entropy_seed()));
 }
 
-node::~node() = default;
+node::~node() {
+  parts& held = *parts_;
+  actor_kernel::kernel_state& kernel = *held.system.kernel();
+  if (!kernel.is_abandoned()) {
+    kernel.discard_steps();
+    (void)kernel.shutdown();  // what it drops has been logged
+    if (kernel.can_wait()) return;
+  }
+  held.self = std::move(parts_);
+  if (kernel.is_abandoned()) return;
+  auto thread = os::try_start_thread("node-end", [&held] { std::exchange(held.self, {}).reset(); });
+  if (thread) thread->detach();
+}
 
 std::string node::name() const { return cluster()->self().name; }
 const std::string& node::address() const noexcept { return cluster()->address(); }
@@ -147,54 +135,37 @@ std::uint16_t node::port() const {
 const std::vector<std::string>& node::arguments() const noexcept { return parts_->words; }
 void node::stop() const noexcept { parts_->stop.make(); }
 
-void node::before_leaving(std::function<void()> step) const {
-  parts_->leaving_steps.with([&](auto& steps) { steps.push_back(std::move(step)); });
-}
-
 int node::run() {
   using muster::cluster::member_news;
   const auto has_ended = [](const muster::cluster::member_snapshot& members) {
     return members.phase == muster::cluster::phase::ended && !members.why_ended.empty() && !members.will_rejoin;
   };
+  // Use only this pointer from here on, because a handler may destroy the node meanwhile.
+  const std::shared_ptr<parts> held = parts_;
+  actor_kernel::kernel_state& kernel = *held->system.kernel();
   const auto watcher =
-      system().try_spawn_system<member_news>({}, [&stop = parts_->stop, has_ended](const member_news& news) {
+      held->system.try_spawn_system<member_news>({}, [&stop = held->stop, has_ended](const member_news& news) {
         if (has_ended(*news.now)) stop.make();
       });
-  if (watcher) {  // the spawn fails only if the system is already stopping
-    cluster()->subscribe(*watcher);
+  if (watcher && kernel.can_wait()) {  // the spawn fails only if the system is already stopping
+    held->cluster->subscribe(*watcher);
     // Become ready only after the signal handlers are installed, because a ready node takes over singletons and
     // entities.
-    const auto on_ready = [this] {
-      cluster()->set_ready();
+    const auto on_ready = [&] {
+      held->is_running = true;
+      held->cluster->set_ready();
       std::fflush(stdout);
     };
-    parts_->handles_signals ? parts_->stop.wait(on_ready) : parts_->stop.wait_without_signals(on_ready);
+    held->handles_signals ? held->stop.wait(on_ready) : held->stop.wait_without_signals(on_ready);
   }
-  const auto prepared = parts_->run_leaving_steps();
 
-  const auto members = cluster()->members();
-  // Pass the system's current stop timeout, so that a shutdown that has already begun keeps its own timeout.
-  auto outcome = system().shutdown(system().kernel()->stop_times().total);
-  if (!prepared) outcome = prepared;
+  const auto members = held->cluster->members();
+  auto outcome = kernel.shutdown().and_then([&] { return kernel.check_nothing_dropped(); });
   if (has_ended(*members)) {
     outcome = fail(errc::unavailable, "the node has had to leave its cluster: {}", members->why_ended);
   }
-  if (!outcome) fmt::print(stderr, "{}: error: {}\n", parts_->program, outcome.error().message);
+  if (!outcome) fmt::print(stderr, "{}: error: {}\n", held->program, outcome.error().message);
   return outcome ? 0 : 1;
-}
-
-result<void> node::finish() {
-  auto prepared = parts_->run_leaving_steps();
-  if (auto stopped = system().shutdown(parts_->shutdown_timeout); !stopped) return stopped;
-  if (!prepared) return prepared;
-  std::vector<std::string> counts;
-  for (std::size_t index = 0; index < dead_letter_reasons; ++index) {
-    const auto reason = static_cast<dead_letter_reason>(index);
-    const std::uint64_t count = system().dead_letters().count(reason);
-    if (count != 0) counts.push_back(fmt::format("{} {}", count, to_string(reason)));
-  }
-  if (counts.empty()) return {};
-  return fail(errc::unavailable, "not all messages were delivered (dead letters: {})", fmt::join(counts, ", "));
 }
 
 }  // namespace muster

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -42,7 +41,9 @@ struct node_options {
 ///     }
 ///
 /// By default, the cluster is called `muster` (`cluster.name`), and a node that was forced to leave rejoins
-/// (`cluster.rejoin`). The destructor leaves the cluster gracefully, and stops all actors.
+/// (`cluster.rejoin`). The destructor leaves the cluster gracefully, and stops all actors. In a handler or in a step of
+/// the shutdown, it only begins that, and a new thread waits for the end. It does nothing while a handler or a step
+/// calls `std::exit`, or in the child of a `fork`.
 class node : public service_host {
  public:
   /// Reads `--name`, `--listen`, `--seed`, `--guest`, `--config` and properties from the command line, and prints the
@@ -66,31 +67,22 @@ class node : public service_host {
   /// unknown options.
   [[nodiscard]] const std::vector<std::string>& arguments() const noexcept;
 
-  /// Adds a step that `run` or `finish` calls on its own thread before the node leaves, such as draining an HTTP
-  /// server. Meanwhile the node is not ready, but its actors and asks work as usual. The step that was added last runs
-  /// first. The shutdown timeout begins after the steps, so a step must limit its own waits. If a step throws, the
-  /// shutdown continues and then fails. Any thread may call this function.
-  void before_leaving(std::function<void()> step) const;
-
   /// Marks the program as ready (see `holds_readiness`), flushes standard output, and waits for SIGINT, SIGTERM, `stop`
   /// or a shutdown of the actor system. Then it runs the steps from `before_leaving`, leaves the cluster and stops all
   /// actors. It handles these signals only while it waits. Before and after that, they end the process at once.
   ///
-  /// Returns an exit status, normally 0. If the node was forced to leave and will not rejoin, or if an actor has not
-  /// stopped in time, it prints an error to standard error and returns 1. Throws `refused` if another thread of the
-  /// process is already waiting in `run`.
+  /// Returns an exit status, normally 0. It prints an error to standard error and returns 1 if the node was forced to
+  /// leave and will not rejoin, if `actor_system::shutdown` fails, or if the shutdown has dropped work. Throws
+  /// `refused` if another thread of the process is already waiting in `run`.
   int run();
-  /// A batch job calls this instead of `run`. It sends the remaining messages, leaves the cluster and stops all actors.
-  /// Fails if any message has become a dead letter since the node started, or if an actor has not stopped in time.
-  [[nodiscard]] result<void> finish();
   /// Makes `run` stop waiting, even if `run` is only called later. Any thread or actor may call it.
   void stop() const noexcept;
 
  private:
   struct parts;
-  explicit node(std::unique_ptr<parts> started);
+  explicit node(std::shared_ptr<parts> started);
 
-  const std::unique_ptr<parts> parts_;
+  std::shared_ptr<parts> parts_;
 };
 
 }  // namespace muster

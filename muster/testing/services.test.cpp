@@ -162,7 +162,7 @@ TEST(a_router, that_outlives_its_system_fails_an_ask) {
     testing::test_system env;
     return service_host{env.system, nullptr}.service(till_key);
   }();
-  EXPECT_EQ(tills.ask(sell{"tea"}).get().error().message, "the actor system has stopped");
+  EXPECT_EQ(tills.ask(sell{"tea"}).get().error().message, "the actor system 'test' has stopped");
 }
 
 TEST_P(a_service, that_cannot_be_offered_is_logged) {
@@ -181,7 +181,7 @@ TEST_P(a_service, ends_a_waiting_ask_when_the_system_stops) {
   auto answer = begin_ask("tea", 1h);
   nodes_.advance(1s);
   nodes_["c"].system.begin_shutdown();
-  EXPECT_EQ(nodes_.wait_for(std::move(answer)).error().message, "the actor system has stopped");
+  EXPECT_EQ(nodes_.wait_for(std::move(answer)).error().message, "the actor system 'c' has stopped");
 }
 
 TEST_P(a_service, of_several_messages_is_told_and_asked_by_an_actor) {

@@ -26,6 +26,7 @@ simulated_cluster::~simulated_cluster() {
   for (simulated_node& node : nodes_) {
     network_.kill(node.name);
     node.executor->thaw();
+    node.system.kernel()->discard_steps();
     node.system.begin_shutdown();
   }
   // Let all pauses end first. Otherwise a paused node's shutdown would time out and leak its actors.

@@ -8,12 +8,6 @@ namespace muster::actor_kernel {
 
 namespace {
 
-/// Returns the error for an ask in a stopped system. It is not marked as safe to retry, because a retry would fail in
-/// the same way.
-error stopped_system(const kernel_state& kernel) {
-  return {errc::unavailable, fmt::format("the actor system '{}' has stopped", kernel.name())};
-}
-
 request_ptr make_record(std::uint64_t number, instant now, const pending_ask::terms& wanted) {
   return new request_record{
       number, {now, wanted.expires ? deadline_after(now, wanted.timeout) : instant_never}, wanted.depth};
@@ -45,7 +39,7 @@ const std::string& pending_ask::late_path() const noexcept {
 actor_node pending_ask::node() const { return kernel_.node(); }
 
 void pending_ask::begin() {
-  if (!kernel_.asks().add(*this)) fail_with(stopped_system(kernel_));
+  if (!kernel_.asks().add(*this)) fail_with(kernel_.stopped_error());
 }
 
 void pending_ask::handle_sent(tell_outcome outcome) {
@@ -92,7 +86,7 @@ void pending_ask::handle_unanswered(std::string_view asked_path) {
 
 void pending_ask::handle_system_stopped() {
   is_answer_queued_ = false;
-  fail_with(stopped_system(kernel_));
+  fail_with(kernel_.stopped_error());
 }
 
 pending_ask::completion pending_ask::end() {

@@ -60,6 +60,7 @@ std::uint64_t ask_table::next_number(const cell* asker) noexcept {
 }
 
 bool ask_table::add(pending_ask& ask) {
+  if (kernel_.is_inherited()) return false;  // a thread of the parent may have held the lock
   const timer_key& key = ask.timer();
   return shard_of(key.number).with([&](shard& locked) {
     if (locked.is_closed) return false;
@@ -72,6 +73,7 @@ bool ask_table::add(pending_ask& ask) {
 }
 
 void ask_table::remove(const pending_ask& ask) {
+  if (kernel_.is_inherited()) return;
   const timer_key key = ask.timer();
   // Return the extracted entry, so that it is destroyed outside the lock.
   (void)shard_of(key.number).with([&](shard& locked) {

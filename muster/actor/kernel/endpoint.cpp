@@ -80,6 +80,7 @@ std::unexpected<error> refusal_of(tell_outcome outcome, const endpoint& to) {
 
 result<void> to_result(tell_outcome outcome, const endpoint& to) {
   if (outcome == tell_outcome::accepted) return {};
+  if (to.kernel().is_inherited()) return fail(to.kernel().stopped_error());
   return fail(with_delivery_status(refusal_of(outcome, to).error(), delivery_status::not_delivered));
 }
 

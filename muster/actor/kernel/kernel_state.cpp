@@ -1,9 +1,14 @@
 #include "muster/actor/kernel/kernel_state.hpp"
 
 #include <algorithm>
+#include <exception>
+#include <set>
 #include <utility>
 
 #include "muster/actor/executor_figures.hpp"
+#include "muster/actor/kernel/user_exception.hpp"
+#include "muster/base/control_characters.hpp"
+#include "muster/base/refused.hpp"
 
 namespace muster::actor_kernel {
 
@@ -79,19 +84,16 @@ void kernel_state::handle_ended(cell& stopped) {
     directory_.handle_user_actor_ended(stopped);
     if (!awaits_user_actors_) return;
   }
-  run_step(progress_.with([&](shutdown_progress& locked) {
+  apply(progress_.with([&](shutdown_progress& locked) {
     locked.system_actors.erase(stopped);
     return advance_shutdown(locked);
   }));
 }
 
-void kernel_state::fail_asks(const std::function<bool(const pending_ask&)>& matches, const error& cause) {
-  for (const auto& pending : asks_.find_all(matches)) pending->fail_with(cause);
-}
-
 void kernel_state::handle_unreachable(const actor_node& unreachable_node) {
-  fail_asks([&](const pending_ask& pending) { return pending.targets_node(unreachable_node); },
-            {errc::unavailable, fmt::format("the node '{}' cannot be reached now", unreachable_node.name)});
+  const error cause{errc::unavailable, fmt::format("the node '{}' cannot be reached now", unreachable_node.name)};
+  const auto targets_node = [&](const pending_ask& pending) { return pending.targets_node(unreachable_node); };
+  for (const auto& pending : asks_.find_all(targets_node)) pending->fail_with(cause);
 }
 
 void kernel_state::add_mount(std::string prefix, std::weak_ptr<mount> handler) {
@@ -120,23 +122,41 @@ void kernel_state::for_each_actor(const std::function<void(cell&)>& visit) const
 
 // --- shutdown ---
 
-void kernel_state::enter(shutdown_progress& locked, phase next) {
-  locked.current_phase = next;
-  if (next < phase::stopping_user) return;
+namespace {
+
+/// The system whose steps this thread is running.
+thread_local const kernel_state* preparing_here{nullptr};
+
+}  // namespace
+
+/// Runs the steps on the executor, if no thread waits for the shutdown.
+class kernel_state::preparation final : public runnable {
+ public:
+  explicit preparation(std::shared_ptr<kernel_state> kernel) noexcept : kernel_{std::move(kernel)} {}
+  void run() noexcept override { kernel_->prepare_and_leave(); }
+
+ private:
+  const std::shared_ptr<kernel_state> kernel_;
+};
+
+bool kernel_state::try_end(shutdown_progress& locked, phase ended) {
+  if (locked.current_phase != ended) return false;
+  locked.current_phase = phase{static_cast<std::uint8_t>(std::to_underlying(ended) + 1)};
+  if (locked.current_phase < phase::stopping_user) return true;
   awaits_user_actors_ = true;
-  directory_.admit_only(next == phase::stopped ? directory::admits::none : directory::admits::children);
+  directory_.admit_only(locked.current_phase == phase::stopped ? directory::admits::none : directory::admits::children);
+  return true;
 }
 
-kernel_state::shutdown_step kernel_state::advance_shutdown(shutdown_progress& locked) {
+kernel_state::shutdown_effects kernel_state::advance_shutdown(shutdown_progress& locked) {
   if (locked.current_phase == phase::stopping_user && !directory_.has_user_actors()) {
-    enter(locked, phase::finishing_sends);
+    try_end(locked, phase::stopping_user);
     return {.targets = {}, .finishes_sends = true};
   }
   if (locked.current_phase != phase::stopping_system) return {};
   if (locked.system_actors.empty()) {
     if (directory_.has_user_actors()) return {};  // wait for user actors that did not stop in time
-    enter(locked, phase::stopped);
-    return {.targets = {}, .is_finished = true};
+    return {.targets = {}, .is_finished = try_end(locked, phase::stopping_system)};
   }
   // Stop the newest system actor first, because it may depend on older ones.
   cell* const newest = locked.system_actors.newest();
@@ -145,7 +165,7 @@ kernel_state::shutdown_step kernel_state::advance_shutdown(shutdown_progress& lo
   return {.targets = {newest}, .stop_mode = locked.stop_mode};
 }
 
-void kernel_state::run_step(const shutdown_step& next) {
+void kernel_state::apply(const shutdown_effects& next) {
   for (const auto& target : next.targets) {
     target->handle_stop(next.stop_mode);
   }
@@ -171,16 +191,68 @@ stop_schedule kernel_state::stop_times(std::optional<duration> timeout) const {
   return of_shutdown.value_or(stop_schedule{executor_.now(), timeout.value_or(options_.shutdown_timeout)});
 }
 
-void kernel_state::begin_shutdown(std::optional<duration> timeout) {
+bool kernel_state::can_wait() const noexcept { return preparing_here != this && !executor_.is_own_thread(); }
+
+bool kernel_state::is_shutting_down() const {
+  return is_inherited() ||
+         progress_.with([](const shutdown_progress& locked) { return locked.current_phase != phase::running; });
+}
+
+error kernel_state::stopped_error() const {
+  constexpr std::string_view forked =
+      "was created before a fork, and cannot run in the child; create it after the fork";
+  return {errc::unavailable, fmt::format("the actor system '{}' {}", name(), is_inherited() ? forked : "has stopped")};
+}
+
+void kernel_state::add_step(std::function<void()> step) {
+  if (is_inherited()) throw refused{stopped_error()};
+  progress_.with([&](shutdown_progress& locked) { locked.steps.push_back(std::move(step)); });
+}
+
+void kernel_state::discard_steps() {
+  // Return the steps, so that they are destroyed outside the lock.
+  (void)progress_.with([](shutdown_progress& locked) { return std::exchange(locked.steps, {}); });
+}
+
+void kernel_state::run_steps() {
+  const exit_watch watched;
+  const kernel_state* const outer = std::exchange(preparing_here, this);
+  // Take one step at a time, because a step may add another.
+  const auto take_newest = [](shutdown_progress& locked) -> std::optional<std::function<void()>> {
+    if (locked.steps.empty()) return std::nullopt;
+    auto newest = std::move(locked.steps.back());
+    locked.steps.pop_back();
+    return newest;
+  };
+  while (const auto step = progress_.with(take_newest)) {
+    try {
+      (*step)();
+    } catch (...) {
+      const std::string cause = text_of(std::current_exception());
+      const auto failure = fail(errc::unavailable, "a step of the shutdown threw an exception: {}", printable(cause));
+      progress_.with([&](shutdown_progress& locked) { locked.outcome = locked.outcome ? failure : locked.outcome; });
+    }
+  }
+  preparing_here = outer;
+}
+
+void kernel_state::begin_shutdown() {
+  if (has_stopped() || on_shutdown_()) return;
+  if (progress_.with([](const shutdown_progress& locked) { return locked.steps.empty(); })) return prepare_and_leave();
+  executor_.wake_at(executor_.now(), std::make_shared<preparation>(shared_from_this()));
+}
+
+void kernel_state::prepare_and_leave(std::optional<duration> timeout) {
+  if (!progress_.with([&](shutdown_progress& locked) { return try_end(locked, phase::running); })) return;
+  (void)on_shutdown_();
+  run_steps();
   const stop_schedule times = stop_times(timeout);
-  const bool is_first = progress_.with([&](shutdown_progress& locked) {
-    if (locked.current_phase != phase::running) return false;
-    enter(locked, phase::leaving);
+  progress_.with([&](shutdown_progress& locked) {
+    try_end(locked, phase::preparing);
     locked.stop_times = times;
-    return true;
   });
-  if (!is_first) return;
-  if (on_shutdown_) on_shutdown_();
+  has_prepared_ = true;
+  executor_.notify();
   auto drain_and_stop = [self = shared_from_this(), times] {
     drain_work(self, times, placed_actors::left_out, [self, times] { self->stop_user_actors(times); });
   };
@@ -190,31 +262,36 @@ void kernel_state::begin_shutdown(std::optional<duration> timeout) {
 
 void kernel_state::stop_user_actors(const stop_schedule& times) {
   for (const auto& active : active_user_actors(placed_actors::left_out)) active->life().stop_when_stalled(times);
-  run_step(progress_.with([&](shutdown_progress& locked) {
-    if (locked.current_phase != phase::leaving) return shutdown_step{};
-    enter(locked, phase::stopping_user);
+  apply(progress_.with([&](shutdown_progress& locked) {
+    if (!try_end(locked, phase::leaving)) return shutdown_effects{};
     auto targets = directory_.all([](const cell& actor) { return actor.tree_level() == cell::level::user; });
-    return targets.empty() ? advance_shutdown(locked) : shutdown_step{.targets = std::move(targets)};
+    return targets.empty() ? advance_shutdown(locked) : shutdown_effects{.targets = std::move(targets)};
   }));
 }
 
-result<void> kernel_state::shutdown(duration timeout) {
-  if (has_stopped()) return {};
-  if (!wait_until_stopped(timeout)) {
-    give_up(timeout);
+result<void> kernel_state::shutdown(std::optional<duration> timeout) {
+  if (is_inherited()) return fail(stopped_error());
+  if (!has_stopped() && !can_wait()) {
+    begin_shutdown();
+    return fail(errc::conflict,
+                "the shutdown has begun, but an actor or a step of the shutdown cannot wait for it; call stop or "
+                "begin_shutdown there");
+  }
+  prepare_and_leave(timeout);
+  (void)executor_.wait(has_prepared_, instant_never);
+  run_steps();  // those that were added too late for the phase `preparing`
+  if (const duration limit = timeout.value_or(stop_times().total); !wait_until_stopped(limit)) {
+    give_up(limit);
     // Give the log a moment to flush. If the log blocks for longer, the actor system's destructor waits for it.
     (void)executor_.wait(stopped_, deadline_after(executor_.now(), std::chrono::seconds{1}));
   }
   // Read the failure from the shared state, because another thread that waits for the shutdown, such as `node::run`,
   // may have timed out first and stored it.
-  auto failure = progress_.with([](const shutdown_progress& locked) { return locked.stop_failure; });
-  if (failure) return fail(*std::move(failure));
-  return {};
+  return progress_.with([](const shutdown_progress& locked) { return locked.outcome; });
 }
 
 bool kernel_state::wait_until_stopped(duration timeout) {
   const instant start_time = executor_.now();
-  begin_shutdown(timeout);
   if (executor_.wait(stopped_, stop_schedule{start_time, timeout}.drained_by)) return true;
   stop_draining();
   if (executor_.wait(stopped_, deadline_after(start_time, timeout / 20 * 19))) return true;
@@ -223,54 +300,46 @@ bool kernel_state::wait_until_stopped(duration timeout) {
 }
 
 void kernel_state::stop_system_actors() {
-  run_step(progress_.with([&](shutdown_progress& locked) {
-    if (locked.current_phase == phase::stopping_user || locked.current_phase == phase::finishing_sends) {
-      enter(locked, phase::stopping_system);
-    }
+  apply(progress_.with([&](shutdown_progress& locked) {
+    try_end(locked, phase::stopping_user);
+    try_end(locked, phase::finishing_sends);
     return advance_shutdown(locked);
   }));
 }
 
 void kernel_state::stop_draining() {
-  run_step(progress_.with([&](shutdown_progress& locked) {
+  handle_cut_off();
+  apply(progress_.with([&](shutdown_progress& locked) {
     locked.stop_mode = stop_when::now;
-    if (locked.current_phase == phase::leaving) enter(locked, phase::stopping_user);
-    if (locked.current_phase == phase::finishing_sends) enter(locked, phase::stopping_system);
+    try_end(locked, phase::leaving);
+    try_end(locked, phase::finishing_sends);
     const std::string_view path_prefix = locked.current_phase == phase::stopping_user ? "/user/" : "/";
-    return shutdown_step{directory_.all([&](const cell& actor) { return actor.path().starts_with(path_prefix); }),
-                         stop_when::now};
+    return shutdown_effects{directory_.all([&](const cell& actor) { return actor.path().starts_with(path_prefix); }),
+                            stop_when::now};
   }));
 }
 
 void kernel_state::give_up(duration timeout) {
+  std::multiset<std::string> busy;
+  for_each_actor([&](const cell& actor) { busy.insert(actor.path()); });
+  const std::string names = list_of_paths(busy);
   const bool has_finished_meanwhile = progress_.with([&](shutdown_progress& locked) {
-    const phase former = locked.current_phase;
-    enter(locked, phase::stopped);
-    return former == phase::stopped;
+    if (locked.current_phase == phase::stopped) return true;
+    locked.outcome =
+        fail(errc::timed_out, "in the actor system '{}', {} of the actors did not stop within {} ms: {}", name(),
+             busy.size(), std::chrono::duration_cast<std::chrono::milliseconds>(timeout).count(), names);
+    while (locked.current_phase != phase::stopped) try_end(locked, locked.current_phase);
+    return false;
   });
   if (has_finished_meanwhile) return;
-  auto busy = directory_.all([](const cell&) { return true; });
-  std::sort(busy.begin(), busy.end(), [](const auto& a, const auto& b) { return a->path() < b->path(); });
-  std::string names;
-  constexpr std::size_t names_max = 10;
-  for (std::size_t i = 0; i < std::min(busy.size(), names_max); ++i) {
-    names += (i == 0 ? "" : ", ") + busy[i]->path();
-  }
-  if (busy.size() > names_max) names += ", ...";
-  error timeout_error{
-      errc::timed_out,
-      fmt::format("in the actor system '{}', {} of the actors did not stop within {} ms: {}", options_.name,
-                  busy.size(), std::chrono::duration_cast<std::chrono::milliseconds>(timeout).count(), names)};
-  progress_.with([&](shutdown_progress& locked) { locked.stop_failure = std::move(timeout_error); });
   write(event{severity::error, "actors_given_up"}
             .with("system", options_.name)
             .with("actors", names)
             .with("message",
                   "these actors did not stop within the shutdown timeout, so their queued messages are dropped; look "
                   "for a blocked handler"));
-  for (const auto& target : busy) {
-    target->life().give_up();
-  }
+  // Read the directory again, because it has admitted children until now.
+  for (const auto& target : directory_.all([](const cell&) { return true; })) target->life().give_up();
   finish();
 }
 
@@ -284,6 +353,32 @@ void kernel_state::finish() {
   log_->close([self = shared_from_this()] {
     self->stopped_.store(true, std::memory_order_release);
     self->executor_.notify();
+  });
+}
+
+std::uint64_t kernel_state::lost_message_count() const noexcept {
+  using enum dead_letter_reason;
+  return dead_letters_.count(stopped) + dead_letters_.count(unreachable) + dead_letters_.count(may_have_arrived);
+}
+
+void kernel_state::handle_cut_off() {
+  progress_.with([&](shutdown_progress& locked) {
+    if (locked.stop_times && !locked.lost_before_cut_off) locked.lost_before_cut_off = lost_message_count();
+  });
+}
+
+void kernel_state::handle_dropped(std::size_t count) {
+  progress_.with([&](shutdown_progress& locked) { locked.dropped_count += locked.lost_before_cut_off ? count : 0; });
+}
+
+result<void> kernel_state::check_nothing_dropped() const {
+  return progress_.with([&](const shutdown_progress& locked) -> result<void> {
+    const std::uint64_t messages = locked.lost_before_cut_off ? lost_message_count() - *locked.lost_before_cut_off : 0;
+    if (messages == 0 && locked.dropped_count == 0) return {};
+    return fail(errc::timed_out,
+                "the shutdown has dropped work (messages: {}; requests, coroutines and blocking calls: {}); end such "
+                "work before the node leaves, or raise shutdown_timeout",
+                messages, locked.dropped_count);
   });
 }
 

@@ -26,6 +26,7 @@
 #include "muster/actor/kernel/mount.hpp"
 #include "muster/actor/kernel/number_source.hpp"
 #include "muster/actor/kernel/owed_answers.hpp"
+#include "muster/actor/kernel/process_state.hpp"
 #include "muster/actor/kernel/timer_queue.hpp"
 #include "muster/actor/kernel/work_drain.hpp"
 #include "muster/actor/remote.hpp"
@@ -121,26 +122,59 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   std::atomic<std::size_t> drainers{0};
   actor_kernel::owed_answers owed_answers;
 
-  /// Starts the shutdown and returns immediately. `timeout` (default: `options::shutdown_timeout`) limits the waits
-  /// for accepted work, stalled coroutines and unsent messages, but not the shutdown as a whole; see `stop_schedule`.
-  void begin_shutdown(std::optional<duration> timeout = {});
-  /// Sets a function that the first `begin_shutdown` calls. Set it before any other thread uses the system.
-  void on_shutdown(std::function<void()> callback) { on_shutdown_ = std::move(callback); }
-  [[nodiscard]] bool has_stopped() const noexcept { return stopped_.load(std::memory_order_acquire); }
-  /// Begins the shutdown if necessary and waits for it. `stop_schedule` divides `timeout` among the steps. After 95% of
-  /// `timeout`, the system actors (those made by `spawn_system`) stop even if user actors are busy; stopping them makes
-  /// the node leave its cluster. After `timeout`, the call stops waiting and names the busy actors in a `timed_out`
-  /// error.
-  [[nodiscard]] result<void> shutdown(duration timeout);
+  /// Adds a step to the phase `preparing`. The step that was added last runs first.
+  void add_step(std::function<void()> step);
+  /// Forgets the steps that have not begun. Destructors call this, because the objects that a step uses may be gone.
+  void discard_steps();
+  /// Starts the shutdown and returns immediately. If there are steps, they run on the executor.
+  void begin_shutdown();
+  /// Sets a function that is called, perhaps several times, when a shutdown is requested. If it returns true, a thread
+  /// is about to call `shutdown`, so `begin_shutdown` leaves the steps to that thread. Set it before any other thread
+  /// uses the system.
+  void on_shutdown(std::function<bool()> callback) { on_shutdown_ = std::move(callback); }
+  /// Begins the shutdown if necessary, with its steps on this thread, and waits for it. The timeout begins after the
+  /// steps, and defaults to that of `stop_times`. After 95% of it, the system actors (those made by `spawn_system`)
+  /// stop even if user actors are busy; stopping them makes the node leave its cluster. After the timeout, the call
+  /// stops waiting and names the busy actors in a `timed_out` error. It also fails if a step has thrown an exception.
+  /// Unless `can_wait`, it only begins the shutdown, and fails.
+  [[nodiscard]] result<void> shutdown(std::optional<duration> timeout = {});
+  /// False on a thread of the executor and in a step, because the shutdown would wait for the caller.
+  [[nodiscard]] bool can_wait() const noexcept;
+  [[nodiscard]] bool is_shutting_down() const;
+  [[nodiscard]] bool has_stopped() const noexcept { return stopped_.load(std::memory_order_acquire) || is_inherited(); }
+  /// True in the child of a `fork`, which has none of the executor's threads. They may have held any lock, and the
+  /// parent still uses the sockets. So the system counts as stopped there.
+  [[nodiscard]] bool is_inherited() const noexcept {
+    return forks_at_start_ < fork_count.load(std::memory_order_relaxed);
+  }
+  /// True if the system must be left as it is until the process ends, because its shutdown could not finish.
+  [[nodiscard]] bool is_abandoned() const noexcept { return is_inherited() || is_exit_in_progress; }
+  /// The error for any use of a system that `has_stopped`. It is not marked as safe to retry, because a retry would
+  /// fail in the same way.
+  [[nodiscard]] error stopped_error() const;
+
+  /// Records that the shutdown has stopped waiting for unfinished work. From then on, lost messages and the counts of
+  /// `handle_dropped` are *dropped work*. Has no effect before the steps have ended.
+  void handle_cut_off();
+  /// Records that requests, coroutines or blocking calls were cancelled.
+  void handle_dropped(std::size_t count);
+  /// Fails if the shutdown has dropped work.
+  [[nodiscard]] result<void> check_nothing_dropped() const;
   /// After a shutdown, waits for the last write to the log. The log may then be destroyed.
   void wait_for_log();
 
  private:
   friend class path_observation;
 
+  /// The shutdown's state machine. Whichever call begins a shutdown, it passes through the phases in this order, and
+  /// only a timeout skips the remaining ones. A phase ends when its work is done, or at its share of the timeout:
+  ///
+  ///     running -> preparing -> leaving -> stopping_user -> finishing_sends -> stopping_system -> stopped
+  ///                no limit     90%        95%              90%                100%
   enum class phase : std::uint8_t {
     running,
-    leaving,  ///< actors run until other nodes stop sending and the wait for accepted work (`drain_work`) has ended
+    preparing,  ///< one thread runs the steps, while the actors work as usual
+    leaving,    ///< actors run until other nodes stop sending and the wait for accepted work (`drain_work`) has ended
     stopping_user,
     finishing_sends,  ///< the user actors' last messages are on their way to other nodes
     stopping_system,
@@ -149,26 +183,31 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   struct shutdown_progress {
     cell_list system_actors;  // only the top-level ones
     phase current_phase{phase::running};
-    std::optional<stop_schedule> stop_times;  // set when the shutdown begins
-    std::optional<error> stop_failure;        // set if the shutdown has timed out
-    std::uint64_t awaited_actor{0};           // the incarnation of the system actor that was last asked to stop
+    std::vector<std::function<void()>> steps;
+    std::optional<stop_schedule> stop_times;  // set when the steps have ended
+    result<void> outcome;  // fails if a step has thrown an exception, or if the shutdown has timed out
+    std::optional<std::uint64_t> lost_before_cut_off;  // `lost_message_count` at the first `handle_cut_off`
+    std::size_t dropped_count{0};
+    std::uint64_t awaited_actor{0};  // the incarnation of the system actor that was last asked to stop
     stop_when stop_mode{stop_when::drained};
   };
 
-  struct shutdown_step {
+  class preparation;
+  struct shutdown_effects {
     std::vector<boost::intrusive_ptr<cell>> targets;
     stop_when stop_mode{stop_when::drained};
     bool finishes_sends{false};
     bool is_finished{false};
   };
 
-  void fail_asks(const std::function<bool(const pending_ask&)>& matches, const error& cause);
-
-  /// Also tells the directory which new actors the phase admits.
-  void enter(shutdown_progress& locked, phase next);
-  /// Returns the next step of the shutdown. The step is empty while the shutdown waits for an actor to stop.
-  [[nodiscard]] shutdown_step advance_shutdown(shutdown_progress& locked);
-  void run_step(const shutdown_step& next);
+  /// Enters the next phase if the current one is `ended`. Also tells the directory which new actors that phase admits.
+  bool try_end(shutdown_progress& locked, phase ended);
+  /// Runs the steps and begins to leave, unless another call has done so or is doing so.
+  void prepare_and_leave(std::optional<duration> timeout = {});
+  void run_steps();
+  /// Returns what the shutdown does next. That is nothing while it waits for an actor to stop.
+  [[nodiscard]] shutdown_effects advance_shutdown(shutdown_progress& locked);
+  void apply(const shutdown_effects& next);
   void stop_user_actors(const stop_schedule& times);
   /// Makes actors stop after their current message, so that their queued messages become dead letters.
   void stop_draining();
@@ -177,14 +216,17 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   [[nodiscard]] bool wait_until_stopped(duration timeout);
   void give_up(duration timeout);
   void finish();
+  [[nodiscard]] std::uint64_t lost_message_count() const noexcept;
 
   const options options_;
   actor_executor& executor_;
+  const std::uint32_t forks_at_start_{executor_.forks_at_start()};
   const std::shared_ptr<log_relay> log_;
   dead_letters dead_letters_;
   const std::shared_ptr<timer_queue> timers_;
   ask_table asks_{*this};
-  std::function<void()> on_shutdown_;
+  std::function<bool()> on_shutdown_{[] { return false; }};
+  std::atomic<bool> has_prepared_{false};
   std::atomic<bool> stopped_{false};
   actor_kernel::instruments instruments_;
   number_source numbers_;

@@ -1,42 +1,50 @@
 #pragma once
 
+#include <algorithm>
 #include <list>
-#include <map>
+#include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "muster/actor/kernel/block_cache.hpp"
 #include "muster/actor/kernel/guarded.hpp"
+#include "muster/base/instant.hpp"
 
 namespace muster::actor_kernel {
 
 /// The unanswered requests from other nodes that a graceful stop waits for; see `remote_target::handle_ref_received`.
-/// Each entry is the path to which the request was sent. Thread-safe.
+/// A request is *open* until its deadline. Thread-safe.
 class owed_answers {
-  using path_list = std::list<std::string, short_lived_allocator<std::string>>;
+  using request = std::pair<std::string, instant>;  // the path to which it was sent, and its deadline
+  using request_list = std::list<request, short_lived_allocator<request>>;
 
  public:
-  using position = path_list::iterator;
+  using position = request_list::iterator;
 
-  [[nodiscard]] position add(std::string_view path) {
-    return paths_.with([&](path_list& paths) { return paths.emplace(paths.end(), path); });
+  [[nodiscard]] position add(std::string_view path, instant deadline) {
+    return requests_.with([&](request_list& all) { return all.emplace(all.end(), path, deadline); });
   }
   void remove(position answered) noexcept {
-    paths_.with([&](path_list& paths) { paths.erase(answered); });
+    requests_.with([&](request_list& all) { all.erase(answered); });
   }
-  [[nodiscard]] bool empty() const {
-    return paths_.with([](const path_list& paths) { return paths.empty(); });
+  /// True if no request is open at that time.
+  [[nodiscard]] bool empty(instant now = instant::min()) const {
+    const auto is_open = [&](const request& each) { return each.second > now; };
+    return requests_.with([&](const request_list& all) { return std::ranges::none_of(all, is_open); });
   }
-  [[nodiscard]] std::map<std::string, std::size_t> count_by_path() const {
-    std::map<std::string, std::size_t> counts;
-    paths_.with([&](const path_list& paths) {
-      for (const auto& path : paths) ++counts[path];
+  [[nodiscard]] std::multiset<std::string> open_paths(instant now) const {
+    std::multiset<std::string> paths;
+    requests_.with([&](const request_list& all) {
+      for (const auto& [path, deadline] : all) {
+        if (deadline > now) paths.insert(path);
+      }
     });
-    return counts;
+    return paths;
   }
 
  private:
-  guarded<path_list> paths_;
+  guarded<request_list> requests_;
 };
 
 }  // namespace muster::actor_kernel

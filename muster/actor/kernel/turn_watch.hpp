@@ -8,6 +8,7 @@
 
 #include "muster/actor/executor_figures.hpp"
 #include "muster/actor/kernel/guarded.hpp"
+#include "muster/actor/kernel/process_state.hpp"
 #include "muster/base/event.hpp"
 #include "muster/base/instant.hpp"
 
@@ -43,6 +44,7 @@ class turn_watch {
     }
 
     turn_watch& watch_;
+    const exit_watch exit_watch_;
     // Only the watched thread writes the next four members.
     std::atomic<std::uint64_t>* message_count_{nullptr};
     std::atomic<cell*> actor_{nullptr};

@@ -36,9 +36,10 @@ class undecoded_message : public envelope {
 /// Marks this thread as decoding a message that was sent to `path`. A `reply_to` in the message records that path.
 class decoding_scope {
  public:
-  /// `receiver` is the endpoint at `*address` if the caller has already looked it up, and otherwise null.
+  /// `receiver` is the endpoint at `*address` if the caller has already looked it up, and otherwise null. `deadline`
+  /// is that of the request, if the message is one.
   explicit decoding_scope(std::string_view path, const actor_address* address = nullptr, endpoint* receiver = nullptr,
-                          instant arrival = instant_never) noexcept;
+                          instant arrival = instant_never, instant deadline = instant_never) noexcept;
   decoding_scope(const decoding_scope&) = delete;
   decoding_scope& operator=(const decoding_scope&) = delete;
   ~decoding_scope();
@@ -60,6 +61,7 @@ class decoding_scope {
   const actor_address* const address_;
   endpoint* const receiver_;
   const instant arrival_;
+  const instant deadline_;
   mutable std::string failure_;
   /// Keeps the decoded `reply_to` alive. If a later member fails to decode, the asker must receive that error before
   /// the notice that its `reply_to` was dropped.

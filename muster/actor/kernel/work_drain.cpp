@@ -1,11 +1,15 @@
 #include "muster/actor/kernel/work_drain.hpp"
 
 #include <atomic>
+#include <ranges>
 #include <utility>
+
+#include <fmt/ranges.h>
 
 #include "muster/actor/actor.hpp"
 #include "muster/actor/kernel/coroutine_set.hpp"
 #include "muster/actor/kernel/kernel_state.hpp"
+#include "muster/actor/kernel/signal.hpp"
 
 namespace muster::actor_kernel {
 namespace {
@@ -62,71 +66,28 @@ class round_signal final : public envelope {
   const bool waits_;
 };
 
-class probe_signal final : public envelope {
- public:
-  probe_signal(std::shared_ptr<drain_round> probe, const stop_schedule& times) noexcept
-      : probe_{std::move(probe)}, times_{times} {}
-  void deliver(cell& to) override {
-    // Ignore the coroutines of `on_start`. They may be endless background loops, and no caller waits for them.
-    if (!to.instance().has_open_coroutines() || to.life().cycle().stage == life_stage::loading) return;
-    if (!to.instance().coroutines().has_stalled(times_, to.now())) probe_->has_found_work = true;
-  }
-  [[nodiscard]] bool overtakes(const cell&) const noexcept override { return true; }
-
- private:
-  const std::shared_ptr<drain_round> probe_;
-  const stop_schedule times_;
-};
-
-/// Keeps `kernel_state::is_draining` true while a graceful stop waits for open work. The destructor calls `on_done`, so
-/// the call happens however the wait ends.
-class drain_scope {
- public:
-  drain_scope(std::shared_ptr<kernel_state> kernel, std::function<void()> on_done) noexcept
-      : kernel_{std::move(kernel)}, on_done_{std::move(on_done)} {
-    ++kernel_->drainers;
-  }
-  drain_scope(const drain_scope&) = delete;
-  drain_scope& operator=(const drain_scope&) = delete;
-  ~drain_scope() {
-    on_done_();
-    --kernel_->drainers;
-  }
-
- private:
-  const std::shared_ptr<kernel_state> kernel_;
-  const std::function<void()> on_done_;
-};
-
-/// Logs the actors of this system that still owe an answer when the wait ends.
-void report_open_requests(kernel_state& kernel, const stop_schedule& times) {
-  auto counts = kernel.owed_answers.count_by_path();
+/// Logs the actors of this system that still owe an answer when the wait ends, and returns the number of requests.
+std::size_t report_open_requests(kernel_state& kernel, const stop_schedule& times) {
+  auto paths = kernel.owed_answers.open_paths(kernel.executor().now());
   const instant stalled_before = kernel.executor().now() - times.stall_time;
   const auto has_stalled = [&](const pending_ask& ask) { return ask.record().time.start <= stalled_before; };
   for (const auto& ask : kernel.asks().find_all(has_stalled)) {
     const endpoint* const target = ask->target();
-    if (target != nullptr && !target->is_remote() && target->path().starts_with("/user/")) ++counts[target->path()];
+    if (target != nullptr && !target->is_remote() && target->path().starts_with("/user/")) paths.insert(target->path());
   }
-  if (counts.empty()) return;
-  constexpr std::size_t names_max = 10;
-  std::string names;
-  std::size_t total = 0;
-  for (std::size_t index = 0; const auto& [path, count] : counts) {
-    total += count;
-    if (index < names_max) names += (index == 0 ? "" : ", ") + path;
-    if (index++ == names_max) names += ", ...";
-  }
+  if (paths.empty()) return 0;
   kernel.write(event{severity::warning, "answers_given_up"}
-                   .with("actors", names)
-                   .with("count", total)
+                   .with("actors", list_of_paths(paths))
+                   .with("count", paths.size())
                    .with("message",
-                         "the shutdown no longer waits for these actors to answer their open requests; this is normal "
-                         "for long polls, but otherwise raise the shutdown timeout"));
+                         "the shutdown no longer waits for these actors to answer their open requests; answer long "
+                         "polls before the node leaves, or raise the shutdown timeout"));
+  return paths.size();
 }
 
 class drainer final : public actor<drain_step> {
  public:
-  drainer(std::unique_ptr<drain_scope> scope, const stop_schedule& times, placed_actors placed)
+  drainer(std::shared_ptr<void> scope, const stop_schedule& times, placed_actors placed)
       : scope_{std::move(scope)}, times_{times}, placed_{placed} {}
 
   void on_start(context& self) override {
@@ -148,13 +109,17 @@ class drainer final : public actor<drain_step> {
   }
 
   void on_stop(context& self) override {
-    if (self.now() >= times_.stall_deadline) report_open_requests(*self.kernel_cell().shared_kernel(), times_);
+    kernel_state& kernel = *self.kernel_cell().shared_kernel();
+    const std::size_t open_count = self.now() >= times_.stall_deadline ? report_open_requests(kernel, times_) : 0;
+    if (idle_rounds_ != idle_rounds_needed || open_count != 0) kernel.handle_cut_off();
+    // At the timeout, an open request may belong to a busy handler that can still answer. Earlier, all have stalled.
+    if (self.now() < times_.work_drained_by) kernel.handle_dropped(open_count);
   }
 
  private:
   void handle_round(context& self, bool has_found_work) {
     // Limit the wait for the answers to other nodes' requests, because an actor may keep a `reply_to` forever.
-    if (!self.kernel_cell().kernel().owed_answers.empty() && self.now() < times_.stall_deadline) {
+    if (!self.kernel_cell().kernel().owed_answers.empty(self.now()) && self.now() < times_.stall_deadline) {
       self.after(poll_interval, {drain_event::round_ended, /*has_found_work=*/true});
       return;
     }
@@ -179,12 +144,17 @@ class drainer final : public actor<drain_step> {
   /// busy actor has handled its queued messages, except those that wait for its coroutines.
   void begin_probe(context& self) const {
     const auto probe = std::make_shared<drain_round>(self.self(), drain_event::probe_ended);
+    const auto check = [probe, times = times_](cell& actor) {
+      // Ignore the coroutines of `on_start`. They may be endless background loops, and no caller waits for them.
+      if (!actor.instance().has_open_coroutines() || actor.life().cycle().stage == life_stage::loading) return;
+      if (!actor.instance().coroutines().has_stalled(times, actor.now())) probe->has_found_work = true;
+    };
     for (const auto& active : self.kernel_cell().kernel().active_user_actors(placed_)) {
-      active->signal(std::make_unique<probe_signal>(probe, times_));
+      active->signal(make_signal(lane::overtakes, check));
     }
   }
 
-  const std::unique_ptr<drain_scope> scope_;
+  const std::shared_ptr<void> scope_;
   const stop_schedule times_;
   const placed_actors placed_;
   int rounds_{0};
@@ -196,16 +166,29 @@ class drainer final : public actor<drain_step> {
 
 void drain_work(const std::shared_ptr<kernel_state>& kernel, const stop_schedule& times, placed_actors placed,
                 std::function<void()> on_done) {
-  auto scope = std::make_unique<drain_scope>(kernel, std::move(on_done));
+  ++kernel->drainers;
+  // The deleter runs however the wait ends, even if the drainer cannot be spawned.
+  std::shared_ptr<void> scope{nullptr, [kernel, on_done = std::move(on_done)](void*) {
+                                on_done();
+                                --kernel->drainers;
+                              }};
   const auto is_at_rest = [&] {
     return kernel->active_user_actors(placed).empty() && !kernel->asks().hold_until_ended(/*token=*/nullptr) &&
-           kernel->owed_answers.empty();
+           kernel->owed_answers.empty(kernel->executor().now());
   };
   int idle_rounds = 0;
   while (idle_rounds < idle_rounds_needed && is_at_rest()) ++idle_rounds;
-  if (idle_rounds == idle_rounds_needed || times.work_drained_by <= kernel->executor().now()) return;
+  if (idle_rounds == idle_rounds_needed) return;
+  if (times.work_drained_by <= kernel->executor().now()) return kernel->handle_cut_off();
   (void)spawn_class_at<drainer>({.kernel = kernel, .tree_level = cell::level::system}, {.is_brief = true}, "settler",
                                 std::move(scope), times, placed);
+}
+
+std::string list_of_paths(const std::multiset<std::string>& paths) {
+  constexpr std::size_t names_max = 10;
+  const std::set<std::string> names{paths.begin(), paths.end()};
+  return fmt::format("{}{}", fmt::join(names | std::views::take(names_max), ", "),
+                     names.size() > names_max ? ", ..." : "");
 }
 
 }  // namespace muster::actor_kernel

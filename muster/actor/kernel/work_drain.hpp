@@ -3,6 +3,8 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
+#include <string>
 
 #include "muster/actor/kernel/stop_schedule.hpp"
 
@@ -19,7 +21,11 @@ enum class placed_actors : std::uint8_t { left_out, included };
 /// It waits in *rounds*. A round ends when the messages, coroutines and asks that existed at its start are done. A
 /// system with timers or loops never becomes idle, so the number of rounds is limited, and the wait ends at
 /// `times.work_drained_by` at the latest. From `times.stall_deadline` on, it does not wait for work that has stalled.
+/// If work remains at the end, it calls `kernel_state::handle_cut_off`.
 void drain_work(const std::shared_ptr<kernel_state>& kernel, const stop_schedule& times, placed_actors placed,
                 std::function<void()> on_done);
+
+/// Lists the first ten different paths, for a message.
+[[nodiscard]] std::string list_of_paths(const std::multiset<std::string>& paths);
 
 }  // namespace muster::actor_kernel

@@ -101,7 +101,8 @@ class arrivals::message final : public actor_kernel::undecoded_message {
     // A message that was sent to a path or a key lacks its receiver's exact address, so get that from `receiver`.
     const actor_address& address =
         receiver.incarnation() == to_->address.incarnation ? to_->address : address_of(receiver);
-    const actor_kernel::decoding_scope scope{to_->address.path, &address, &receiver, queued_at};
+    const actor_kernel::decoding_scope scope{to_->address.path, &address, &receiver, queued_at,
+                                             request ? request->time.deadline : instant_never};
     const auto failure = to_->owner->run_codec([&] { return to_->decode(to_->owner->system_, address, content()); });
     is_used_ = failure != delivery_failure::unhandled;  // an `unhandled` message was rejected unread, so it is unused
     if (!failure) return {};

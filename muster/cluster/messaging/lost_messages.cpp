@@ -34,6 +34,10 @@ bool is_sent_by_node(std::string_view name) {
 
 void report_lost(actor_system& system, const lost_message& message) {
   if (is_sent_by_node(message.name)) return;
+  // A shutdown that abandons a link with the program's messages has dropped work.
+  if (message.reason == dead_letter_reason::may_have_arrived && !message.name.starts_with("muster.")) {
+    system.kernel()->handle_cut_off();
+  }
   const actor_kernel::endpoint_ptr to{new dead_letter_target{system.kernel(), message.to}};
   system.dead_letters().publish(actor_kernel::refs::any(to), type_named(message.name, lost_names_max), message.reason,
                                 message.cause);
