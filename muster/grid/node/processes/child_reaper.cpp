@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <csignal>
 
+#include "muster/grid/node/processes/process_list.hpp"
 #include "muster/grid/node/processes/signal_names.hpp"
 #include "muster/os/file.hpp"
 
@@ -68,6 +69,13 @@ std::optional<process_exit> child_reaper::take_exit(claim& claimed) {
     claims_.erase(found);
   }
   return claimed.exit;
+}
+
+std::vector<pid_t> child_reaper::unclaimed_children() {
+  const std::lock_guard lock{mutex_};  // the kernel's list may skip a child if another is reaped meanwhile
+  auto children = children_of(::getpid());
+  std::erase_if(children, [this](pid_t child) { return claims_.contains(child); });
+  return children;
 }
 
 bool child_reaper::reap_ended() {

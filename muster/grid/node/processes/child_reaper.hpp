@@ -8,6 +8,7 @@
 #include <optional>
 #include <shared_mutex>
 #include <string>
+#include <vector>
 
 #include "muster/base/result.hpp"
 
@@ -41,6 +42,9 @@ class child_reaper {
   /// Releases the claim and returns the exit status. Returns nullopt if the process is still running, or was not a
   /// child of this process.
   [[nodiscard]] std::optional<process_exit> take_exit(claim& claimed);
+
+  /// The children without a claim, which include the orphans that this process has inherited.
+  [[nodiscard]] std::vector<pid_t> unclaimed_children();
 
   /// Reaps the children that have exited. Returns false if some cannot be reaped yet; then call it again soon.
   [[nodiscard]] bool reap_ended();

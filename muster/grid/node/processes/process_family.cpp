@@ -1,5 +1,6 @@
 #include "muster/grid/node/processes/process_family.hpp"
 
+#include <sys/prctl.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -30,6 +31,13 @@ bool is_unmarked_orphan(const listed_process& listed, const std::string& configu
   });
 }
 
+bool is_child_of_subreaper(pid_t pid) {
+  int is_subreaper = 0;
+  const auto listed = read_process(pid);
+  return listed && listed->parent == ::getpid() && ::prctl(PR_GET_CHILD_SUBREAPER, &is_subreaper) == 0 &&
+         is_subreaper != 0;
+}
+
 void signal_member(const listed_process& member, int number) {
   if (const auto opened = process::open(member.id())) (void)opened->signal(number);
 }
@@ -40,9 +48,22 @@ process_family::process_family(process first, description server, child_reaper& 
     : server_{std::move(server)},
       reaper_{reaper},
       watched_{std::move(first)},
+      is_below_node_{is_child_of_subreaper(watched_.pid())},
       role_{is_server_known ? role::child : role::descendant},
       watched_claim_{reaper.claim_exit(watched_.pid())},
       child_claim_{watched_claim_} {}
+
+std::vector<listed_process> process_family::list() const {
+  if (!is_below_node_) return list_processes();
+  return list_process_trees([this] {
+    // Ask this first. If the process exits later, the listing notices that, and looks again for its orphans.
+    const bool is_running = !watched_.has_ended();
+    auto roots = reaper_.unclaimed_children();
+    if (is_running) roots.push_back(watched_.pid());
+    if (child_claim_ != watched_claim_) roots.push_back(child_claim_->pid);
+    return roots;
+  });
+}
 
 process_family::member_list process_family::members_in(const std::vector<listed_process>& processes) {
   // Match by process group only while the node's child is being watched. After the child has exited, its group id may
@@ -84,7 +105,7 @@ bool process_family::watch_oldest(member_list members, role new_role) {
   constexpr int attempts_max = 100;
   for (int attempt = 0; attempt < attempts_max && !members.empty(); ++attempt) {
     if (std::ranges::any_of(members, [&](const auto& member) { return watch(member, new_role); })) return true;
-    members = members_in(list_processes());
+    members = members_in(list());
   }
   return false;
 }
@@ -115,7 +136,7 @@ void process_family::note_registration(const grid_node::note_registration& regis
   // Most servers are the node's direct child. Checking that first avoids listing all processes.
   if (const pid_t pid = watched_.pid(); role_ == role::child && find_listening_process({&pid, 1}, ports_)) {
     role_ = role::registered;
-  } else if (!watch_registrant(members_in(list_processes()))) {
+  } else if (!watch_registrant(members_in(list()))) {
     ports_.clear();
   }
 }
@@ -123,7 +144,7 @@ void process_family::note_registration(const grid_node::note_registration& regis
 process_family::progress process_family::handle_end(const std::vector<listed_process>& processes) {
   auto members = members_in(processes);
   // Scan /proc again if some processes remain, because `processes` may be out of date.
-  if (!members.empty()) members = members_in(list_processes());
+  if (!members.empty()) members = members_in(list());
   const auto own_exit = reaper_.take_exit(*watched_claim_);
   const role old_role = role_;
   if (old_role != role::leftover) exit_ = own_exit;
@@ -162,7 +183,7 @@ result<void> process_family::signal(int number, grid_node::signal_scope scope, b
   const bool is_for_one = scope == signal_scope::server && number != SIGKILL;
   if (is_for_one && role_ == role::leftover) return {};
   if (is_for_one && role_ != role::descendant) return watched_.signal(number);
-  const auto members = members_in(list_processes());
+  const auto members = members_in(list());
   for (const auto& member : members) {
     if (scope == signal_scope::helpers && !is_helper(member, members)) continue;
     // Ask each process to exit only once, because many programs abort their requests in progress at a second signal.

@@ -33,6 +33,12 @@ class process_family {
   /// The server's main process or, after that has exited, one of its remaining processes.
   [[nodiscard]] const process& watched() const { return watched_; }
 
+  /// Whether all members descend from this process, which inherits their orphans. It is false for the survivors of a
+  /// node that was killed, which can be anywhere among the machine's processes.
+  [[nodiscard]] bool is_below_node() const { return is_below_node_; }
+  /// Returns a listing that has all members. If `is_below_node`, it reads neither other servers nor foreign processes.
+  [[nodiscard]] std::vector<listed_process> list() const;
+
   [[nodiscard]] result<void> signal(int number, grid_node::signal_scope scope, bool asks_to_end = false);
   /// Records the registered ports. After the final registration, `watched` becomes the process that has registered, if
   /// that process can be found.
@@ -64,6 +70,7 @@ class process_family {
   const description server_;
   child_reaper& reaper_;
   process watched_;
+  const bool is_below_node_;
   role role_;
   std::shared_ptr<child_reaper::claim> watched_claim_;
   const std::shared_ptr<child_reaper::claim> child_claim_;

@@ -6,14 +6,52 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <filesystem>
 #include <fstream>
 #include <sstream>
 #include <unordered_set>
 
-#include "muster/grid/node/processes/directory.hpp"
 #include "muster/grid/node/processes/process_mark.hpp"
 
 namespace muster::os {
+namespace {
+
+/// The ids of the processes or threads in a directory of /proc.
+std::vector<pid_t> numbers_in(const std::string& path) {
+  std::vector<pid_t> numbers;
+  std::error_code ignored;
+  for (std::filesystem::directory_iterator entry{path, ignored}, end; entry != end; entry.increment(ignored)) {
+    const auto name = entry->path().filename().string();
+    pid_t number = 0;
+    if (std::from_chars(name.data(), name.data() + name.size(), number).ec == std::errc{}) numbers.push_back(number);
+  }
+  return numbers;
+}
+
+std::vector<listed_process> read_all(const std::function<std::vector<pid_t>()>& list_pids) {
+  constexpr int passes_max = 16;
+  std::vector<listed_process> processes;
+  std::unordered_set<pid_t> seen;
+  // List again if a process exits before it is read, because it may have forked a child that the listing missed.
+  bool has_missed_one = true;
+  for (int pass = 0; pass < passes_max && std::exchange(has_missed_one, false); ++pass) {
+    for (const pid_t pid : list_pids()) {
+      if (!seen.insert(pid).second) continue;
+      const auto mark = mark_of(pid);
+      auto listed = read_process(pid);
+      if (!listed || listed->has_ended) {
+        has_missed_one = true;
+        continue;
+      }
+      listed->mark = mark;
+      processes.push_back(*std::move(listed));
+    }
+  }
+  std::ranges::sort(processes, {}, &listed_process::id);
+  return processes;
+}
+
+}  // namespace
 
 std::string read_proc_file(pid_t pid, std::string_view name) {
   const file_descriptor file{::open(fmt::format("/proc/{}/{}", pid, name).c_str(), O_RDONLY | O_CLOEXEC)};
@@ -52,30 +90,25 @@ std::optional<listed_process> parse_process(const std::string& stat_line) {
 std::optional<listed_process> read_process(pid_t pid) { return parse_process(read_proc_file(pid, "stat")); }
 
 std::vector<listed_process> list_processes() {
-  constexpr int passes_max = 16;
-  std::vector<listed_process> processes;
-  const auto proc = directory::open_or_make("/proc");
-  if (!proc) return processes;
-  std::unordered_set<pid_t> seen;
-  // List /proc again if a process exits before it is read, because it may have forked a child that the listing missed.
-  bool has_missed_one = true;
-  for (int pass = 0; pass < passes_max && std::exchange(has_missed_one, false); ++pass) {
-    for (const std::string& entry : proc->names().value_or(std::vector<std::string>{})) {
-      pid_t pid = 0;
-      if (std::from_chars(entry.data(), entry.data() + entry.size(), pid).ec != std::errc{}) continue;
-      if (!seen.insert(pid).second) continue;
-      const auto mark = mark_of(pid);
-      auto listed = read_process(pid);
-      if (!listed || listed->has_ended) {
-        has_missed_one = true;
-        continue;
-      }
-      listed->mark = mark;
-      processes.push_back(*std::move(listed));
-    }
+  return read_all([] { return numbers_in("/proc"); });
+}
+
+std::vector<listed_process> list_process_trees(const std::function<std::vector<pid_t>()>& roots) {
+  if (::access("/proc/thread-self/children", R_OK) != 0) return list_processes();
+  return read_all([&] {
+    auto pids = roots();
+    for (std::size_t next = 0; next < pids.size(); ++next) pids.append_range(children_of(pids[next]));
+    return pids;
+  });
+}
+
+std::vector<pid_t> children_of(pid_t pid) {
+  std::vector<pid_t> children;
+  for (const pid_t thread : numbers_in(fmt::format("/proc/{}/task", pid))) {
+    std::ifstream file{fmt::format("/proc/{}/task/{}/children", pid, thread)};
+    for (pid_t child = 0; file >> child;) children.push_back(child);
   }
-  std::ranges::sort(processes, {}, &listed_process::id);
-  return processes;
+  return children;
 }
 
 std::vector<std::string> command_line_of(pid_t pid) {

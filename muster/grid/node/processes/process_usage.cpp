@@ -27,9 +27,13 @@ std::map<std::string, process_group> processes_by_server(const node_protocol::us
   std::map<pid_t, process_group*> by_pid;
   for (const auto& [id, usage] : wanted.servers) by_mark[mark_for(servers, id)] = by_pid[usage.pid] = &out[id];
   by_mark.erase(0);
+  auto processes = list_process_trees([] { return children_of(::getpid()); });
+  // Only the survivors of a node that was killed do not descend from this process.
+  const auto is_server = [&](const listed_process& listed) { return by_pid.contains(listed.pid); };
+  if (std::cmp_less(std::ranges::count_if(processes, is_server), by_pid.size())) processes = list_processes();
   // A process that is not tagged with a server (process_mark.hpp) belongs to the server of its parent. One pass is
   // enough, because parents are listed first.
-  for (const auto& listed : list_processes()) {
+  for (const auto& listed : processes) {
     auto*& group = by_pid[listed.pid];
     if (group == nullptr) group = by_mark.contains(listed.mark) ? by_mark[listed.mark] : by_pid[listed.parent];
     if (group != nullptr) group->push_back(listed);

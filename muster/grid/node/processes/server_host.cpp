@@ -367,7 +367,8 @@ class server_host::parts {
     using enum process_family::progress;
     auto* family = processes_.find(server);
     if (family == nullptr || !family->watched().has_ended()) return;
-    const auto progress = family->handle_end(*processes_.processes_after(time));
+    const auto progress =
+        family->handle_end(family->is_below_node() ? family->list() : *processes_.processes_after(time));
     const auto status = family->exit_status();
     if (progress == all_ended) {
       processes_.remove(server);
