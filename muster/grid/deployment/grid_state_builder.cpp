@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "muster/grid/catalog/descriptor/values.hpp"
+#include "muster/grid/deployment/observation/map_difference.hpp"
 
 namespace muster::deployment {
 namespace {
@@ -31,6 +32,11 @@ duration clamp_timeout(duration timeout) {
 float load_factor_of(std::string_view text, const descriptor::node_facts& facts) {
   const float factor = descriptor::parse_load_factor(text).value_or(-1.0F);
   return factor >= 0 ? factor : 1.0F / static_cast<float>(std::max(facts.processors, 1));
+}
+
+bool belongs_to(const node_protocol::active_adapter& adapter, std::string_view server, const catalog::state& stored) {
+  const auto* deployed = stored.find_deployed_adapter(adapter.id);
+  return deployed != nullptr && deployed->entry.server == server;
 }
 
 std::vector<std::string> take_expired(by_name<instant>& deadlines, instant now) {
@@ -62,7 +68,7 @@ void grid_state_builder::handle_opened(const connecting_node& node) {
 result<void> grid_state_builder::handle_report(const std::string& node, node_protocol::report report) {
   auto& reporter = nodes_.at(node);
   for (auto& status : report.servers) {
-    if (const auto previous = reporter.servers.erase(status.id)) remove_server(*previous);
+    if (const auto previous = reporter.servers.erase(status.id)) remove_server(*previous, shared_.replica.catalog);
     if (status.state == server_state::destroyed) continue;
     if (reporter.servers.size() >= shared_.settings.servers_max) {
       return fail(errc::limit_exceeded,
@@ -103,7 +109,7 @@ void grid_state_builder::handle_silence(const std::string& node, bool is_silent)
   // Update `leaving_servers`: the servers that still run on a node although they were moved or removed. It omits the
   // servers of silent nodes.
   for (const auto& server : entry.servers) {
-    remove_server(server);
+    remove_server(server, shared_.replica.catalog);
     add_server(entry, server);
   }
 }
@@ -114,7 +120,7 @@ void grid_state_builder::handle_ended(const std::string& node) {
   current_.usage.erase(node);
   current_.unreached.erase(node);
   current_.stored_revocations.erase(node);
-  for (const auto& server : entry.mapped().servers) remove_server(server);
+  for (const auto& server : entry.mapped().servers) remove_server(server, shared_.replica.catalog);
   update_node(node);
 }
 
@@ -155,17 +161,27 @@ void grid_state_builder::handle_unreached(const std::string& node, node_protocol
   }
 }
 
-void grid_state_builder::handle_applications_changed() {
-  current_.servers = {};
-  current_.leaving_servers = {};
-  current_.activity.servers = {};
-  current_.activity.adapters = {};
-  current_.activity.failing_adapters = {};
-  current_.activity.disabled_servers = 0;
-  avoided_.clear();  // the change may have repaired the servers that failed to start
-  for (const auto& [name, node] : nodes_) {
-    for (const auto& server : node.servers) add_server(node, server);
-  }
+void grid_state_builder::handle_applications_changed(const catalog::state& before) {
+  has_changed_ = true;
+  // An application's adapters get new records together with its servers, so it is enough to compare the servers.
+  std::vector<std::pair<const connected_node*, const reported_server*>> affected;
+  const auto add_report_of = [&](const catalog::deployed_server* deployed) {
+    const auto node = deployed != nullptr ? nodes_.find(deployed->entry.node) : nodes_.end();
+    const auto* server = node != nodes_.end() ? node->second.servers.find(deployed->id()) : nullptr;
+    if (server != nullptr && (affected.empty() || affected.back().second != server)) {
+      affected.emplace_back(&node->second, server);
+    }
+  };
+  observation::for_each_difference(before.servers(), shared_.replica.catalog.servers(),
+                                   [&](const auto* old_server, const auto* new_server) {
+                                     add_report_of(old_server);
+                                     add_report_of(new_server);
+                                   });
+  // Remove all of them first, because an adapter may have moved from one to another.
+  for (const auto& [node, server] : affected) remove_server(*server, before);
+  for (const auto& [node, server] : affected) add_server(*node, *server);
+  // The change may have repaired the servers that failed to start.
+  for (const auto& [id, until] : std::exchange(avoided_, {})) refresh_server(id);
 }
 
 void grid_state_builder::handle_owner_changed(const std::string& server, const descriptor::server_owner& owner) {
@@ -252,7 +268,7 @@ void grid_state_builder::add_server(const connected_node& node, const reported_s
     return;
   }
   for (const auto& adapter : status.adapters) {
-    if (adapter.proxy.is_null() || !belongs_to(adapter, status.id)) continue;
+    if (adapter.proxy.is_null() || !belongs_to(adapter, status.id, shared_.replica.catalog)) continue;
     const auto record =
         catalog::adapter::make(adapter.id, /*replica_group=*/"", adapter.proxy.content(), /*row_key=*/0);
     current_.activity.adapters.set(record);
@@ -262,7 +278,7 @@ void grid_state_builder::add_server(const connected_node& node, const reported_s
   }
 }
 
-void grid_state_builder::remove_server(const reported_server& server) {
+void grid_state_builder::remove_server(const reported_server& server, const catalog::state& stored) {
   has_changed_ = true;
   const auto& status = server.status;
   // Two nodes may report the same server id. Comparing pointers ensures that the other node's entry is not erased.
@@ -272,7 +288,7 @@ void grid_state_builder::remove_server(const reported_server& server) {
   current_.activity.servers.erase(status.id);
   if (!status.is_enabled) --current_.activity.disabled_servers;
   for (const auto& adapter : status.adapters) {
-    if (!belongs_to(adapter, status.id)) continue;
+    if (!belongs_to(adapter, status.id, stored)) continue;
     current_.activity.adapters.erase(adapter.id);
     current_.activity.failing_adapters.erase(adapter.id);
   }
@@ -281,13 +297,8 @@ void grid_state_builder::remove_server(const reported_server& server) {
 void grid_state_builder::refresh_server(std::string_view id) {
   const auto* server = current_.servers.find(id);
   if (server == nullptr) return;
-  remove_server(*server);
+  remove_server(*server, shared_.replica.catalog);
   add_server(nodes_.at(shared_.replica.catalog.find_server(id)->entry.node), *server);
-}
-
-bool grid_state_builder::belongs_to(const node_protocol::active_adapter& adapter, std::string_view server) const {
-  const auto* deployed = shared_.replica.catalog.find_deployed_adapter(adapter.id);
-  return deployed != nullptr && deployed->entry.server == server;
 }
 
 locator::startability grid_state_builder::startability_of(const node_protocol::server_status& status) const {

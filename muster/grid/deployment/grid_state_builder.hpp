@@ -12,7 +12,7 @@ namespace muster::deployment {
 
 /// Builds the `grid_state`: this replica's view of the grid's nodes and their servers. A node may report a server
 /// before or after this replica's catalog (the replicated database) has that server. So the builder keeps all reported
-/// servers, and compares them with the catalog again whenever an application changes.
+/// servers, and compares them with the catalog again whenever their application changes.
 class grid_state_builder {
  public:
   explicit grid_state_builder(shared_state& shared) : shared_{shared} {}
@@ -40,7 +40,8 @@ class grid_state_builder {
   /// Records why the node was rejected. An empty text clears that.
   void handle_refusal(const std::string& node, const std::string& text);
   void handle_unreached(const std::string& node, node_protocol::unreached_replicas unreached);
-  void handle_applications_changed();
+  /// Compares the reports with the catalog again, for the servers whose records differ from those in `before`.
+  void handle_applications_changed(const catalog::state& before);
   /// Records that a client session has allocated or released the server.
   void handle_owner_changed(const std::string& server, const descriptor::server_owner& owner);
   /// Makes replica groups prefer their other members to this server, until `time` or until the server is active.
@@ -77,9 +78,9 @@ class grid_state_builder {
                 const std::string& text);
   void update_node(const std::string& name);
   void add_server(const connected_node& node, const reported_server& server);
-  void remove_server(const reported_server& server);
+  /// `stored` is the catalog with which the server was added.
+  void remove_server(const reported_server& server, const catalog::state& stored);
   void refresh_server(std::string_view id);
-  [[nodiscard]] bool belongs_to(const node_protocol::active_adapter& adapter, std::string_view server) const;
   [[nodiscard]] locator::startability startability_of(const node_protocol::server_status& status) const;
 
   shared_state& shared_;

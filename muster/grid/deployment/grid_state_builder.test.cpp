@@ -56,5 +56,29 @@ TEST_F(reported_state, divides_the_load_by_the_processors_unless_the_application
   EXPECT_EQ(last_grid_state.activity.load_of(adapter, /*sample=*/0), 4.0F);
 }
 
+TEST_F(reported_state, of_a_server_is_not_rebuilt_when_another_application_changes) {
+  deploy(application_with({{"a"}}));
+  connect("n", {active("a"), active("b")});
+  const auto before = last_grid_state;
+  const auto other = std::make_shared<IceGrid::ApplicationDescriptor>(application_with({{"b"}}));
+  other->name = "other";
+  std::vector<catalog::row> rows;
+  ASSERT_TRUE(catalog::replay(replica.catalog, catalog::add_application{"other", {}, other}, /*serial=*/2, rows));
+  publish();
+  EXPECT_NE(last_grid_state.activity.adapters.find("b"), nullptr);
+  EXPECT_TRUE(last_grid_state.leaving_servers.empty());
+  EXPECT_EQ(last_grid_state.activity.servers.find("a"), before.activity.servers.find("a"));
+  EXPECT_EQ(last_grid_state.activity.adapters.find("a"), before.activity.adapters.find("a"));
+}
+
+TEST_F(reported_state, loses_the_adapter_of_a_server_that_has_moved_to_another_node) {
+  deploy(application_with({{"a"}}));
+  connect("n", {active("a")});
+  deploy(application_with({{.adapter = "a", .node = "m"}}));
+  EXPECT_TRUE(last_grid_state.activity.adapters.empty());
+  EXPECT_TRUE(last_grid_state.servers.empty());
+  EXPECT_NE(last_grid_state.leaving_servers.find("a"), nullptr);
+}
+
 }  // namespace
 }  // namespace muster::deployment::tests

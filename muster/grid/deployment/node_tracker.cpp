@@ -56,7 +56,7 @@ void node_tracker::handle_replica_state(replica_state current, instant now) {
   const auto previous = std::exchange(shared_.replica, std::move(current));
   const auto& replica = shared_.replica;
   const bool applications_changed = !previous.catalog.applications().is_same_as(replica.catalog.applications());
-  if (applications_changed) grid_.handle_applications_changed();
+  if (applications_changed) grid_.handle_applications_changed(previous.catalog);
   if (!stays_master_in_term(previous, replica)) assignments_.forget_own_changes();
   if (!replica.is_serving) {
     sessions_.close_all("this replica is no longer serving");

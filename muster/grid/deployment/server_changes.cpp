@@ -3,6 +3,7 @@
 #include <IceGrid/Descriptor.h>
 
 #include "muster/grid/catalog/apply.hpp"
+#include "muster/grid/deployment/observation/map_difference.hpp"
 
 namespace muster::deployment {
 namespace {
@@ -22,20 +23,15 @@ name_set services_of(const descriptor::server_entry& entry) {
 
 by_name<std::vector<server_change>> changes_between(const catalog::state& before, const catalog::state& after) {
   by_name<std::vector<server_change>> changes;
-  for (const auto& old_server : before.servers()) {
-    const auto* new_server = after.find_server(old_server.id());
-    if (new_server == nullptr || new_server->entry.node != old_server.entry.node) {
-      changes[old_server.entry.node].push_back({.before = &old_server.entry});
-    } else if (new_server != &old_server && new_server->entry != old_server.entry) {
-      changes[old_server.entry.node].push_back({&old_server.entry, &new_server->entry});
+  observation::for_each_difference(before.servers(), after.servers(), [&](const auto* old_server, const auto* server) {
+    if (old_server != nullptr && server != nullptr && old_server->entry.node == server->entry.node) {
+      const auto& entry = server->entry;
+      if (old_server->entry != entry) changes[entry.node].push_back({&old_server->entry, &entry});
+      return;
     }
-  }
-  for (const auto& new_server : after.servers()) {
-    const auto* old_server = before.find_server(new_server.id());
-    if (old_server == nullptr || old_server->entry.node != new_server.entry.node) {
-      changes[new_server.entry.node].push_back({.after = &new_server.entry});
-    }
-  }
+    if (old_server != nullptr) changes[old_server->entry.node].push_back({.before = &old_server->entry});
+    if (server != nullptr) changes[server->entry.node].push_back({.after = &server->entry});
+  });
   return changes;
 }
 
@@ -56,9 +52,11 @@ void add_unchanged(by_name<std::vector<server_change>>& changes, const catalog::
   for (const auto& [node, node_changes] : changes) {
     for (const auto& change : node_changes) changed.insert(change.after);
   }
-  for (const auto& server : state.servers()) {
-    const auto& entry = server.entry;
-    if (entry.application == application && !changed.contains(&entry)) changes[entry.node].push_back({&entry, &entry});
+  const auto* stored = state.find_application(application);
+  if (stored == nullptr) return;
+  for (const auto& server : stored->owned->servers) {
+    const auto& entry = state.find_server(server.id)->entry;
+    if (!changed.contains(&entry)) changes[entry.node].push_back({&entry, &entry});
   }
 }
 

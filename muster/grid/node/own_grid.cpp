@@ -187,15 +187,21 @@ void own_grid::note_servers(const node_protocol::assignment& message, const std:
   for (const auto& [id, application] : kept) {
     changed_at[id] = earlier.contains(id) && earlier.at(id) == inherited_serial ? inherited_serial : serial;
   }
-  for (const auto& id : message.dropped) forget(id);
+  auto& records = current_->details.servers;
+  const auto drop = [&](const std::string& id) {
+    forget(id);
+    records.erase(id);
+  };
+  for (const auto& id : message.dropped) drop(id);
   for (const auto& [id, service] : message.removed) {
-    if (service.empty()) forget(id);
+    if (service.empty()) drop(id);
   }
   for (const auto& plan : message.servers) {
     forget(plan.id);
     const bool is_old = unchanged.contains(plan.id) && earlier.contains(plan.id);
     changed_at[plan.id] = is_old ? std::min(earlier.at(plan.id), serial) : serial;
   }
+  if (message.is_complete) std::erase_if(records, [this](const auto& entry) { return has_dropped(entry.first); });
   if (current_->servers != before) file_.note_change();
 }
 
@@ -204,7 +210,6 @@ void own_grid::note_plans(const std::vector<descriptor::server_plan>& plans,
   objects_by_adapter by_adapter;
   for (const auto& object : objects) by_adapter.emplace(object.view().adapter_id, &object);
   auto& records = current_->details.servers;
-  std::erase_if(records, [this](const auto& entry) { return has_dropped(entry.first); });
   for (const auto& plan : plans) {
     // Keep the existing record while a client session has allocated the server. An allocation changes the plan, but is
     // not a new version of the server.
@@ -236,10 +241,9 @@ node_protocol::missing_changes own_grid::missing_changes(const replication::comp
   const auto add_names = [&, &records = current_->details.servers](const std::string& id) {
     if (records.contains(id)) out.kept_names.emplace(id, records.at(id).names);
   };
-  for (const auto& [id, record] : current_->details.servers) {
-    if (!out.kept_servers.contains(id)) continue;
+  for (const auto& [id, application] : out.kept_servers) {
     add_names(id);
-    out.kept_fingerprints.emplace(id, record.fingerprint);
+    if (out.kept_names.contains(id)) out.kept_fingerprints.emplace(id, current_->details.servers.at(id).fingerprint);
   }
   if (!lacks) return out;
   // Send the servers' adapter, object and service names to a stale replica of another term, because it may remain the

@@ -41,7 +41,13 @@ result<server_selection> select_by_id(const call& asked) {
     return has_match;
   };
   auto [next, end] = asked.target.parameters.equal_range("id");
-  if (next == end) add_matches("*");
+  if (const auto* application = stored.find_application(asked.parameter("app"));
+      application != nullptr && next == end) {
+    for (const auto& server : application->owned->servers)
+      selected.emplace(server.id, &stored.find_server(server.id)->entry);
+  } else if (next == end) {
+    add_matches("*");
+  }
   constexpr int patterns_max = 32;  // limits the cost: each pattern is matched against all servers
   for (int patterns = 0; next != end; ++next) {
     if (stored.find_server(next->second) == nullptr && ++patterns > patterns_max) {

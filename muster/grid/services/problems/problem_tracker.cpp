@@ -1,6 +1,7 @@
 #include "muster/grid/services/problems/problem_tracker.hpp"
 
 #include <algorithm>
+#include <ranges>
 
 #include <fmt/ranges.h>
 
@@ -28,7 +29,7 @@ std::vector<event> problem_tracker::update(observed_state next, std::int64_t wal
   names groups;
   const auto add_groups = [&](const groups_by_name& index, std::string_view name) {
     if (const auto found = index.find(name); found != index.end()) {
-      groups.insert(found->second.begin(), found->second.end());
+      groups.insert_range(found->second | std::views::keys);
     }
   };
   update_replicas(previous);
@@ -153,17 +154,32 @@ void problem_tracker::update_applications(const observed_state& previous, names&
   });
   for_each_changed(previous.stored.replica_groups(), stored.replica_groups(),
                    [&](auto id, const auto*) { groups.emplace(id); });
-  for (const auto& [name, unused] : std::exchange(groups_of_node_, {})) nodes.insert(name);
-  groups_of_server_.clear();
-  for (const auto& server : stored.servers()) {
-    if (groups_of_node_.try_emplace(server.entry.node).second) nodes.insert(server.entry.node);
-  }
-  for (const auto& adapter : stored.deployed_adapters()) {
-    const auto& entry = adapter.entry;
-    if (entry.replica_group.empty()) continue;
-    groups_of_server_[entry.server].insert(entry.replica_group);
-    groups_of_node_[entry.node].insert(entry.replica_group);
-  }
+  const auto count = [](groups_by_name& index, const std::string& owner, const std::string& group, int step) {
+    auto& counts = index[owner];
+    if ((counts[group] += step) == 0) counts.erase(group);
+    if (counts.empty()) index.erase(owner);
+  };
+  const auto count_on_node = [&](const std::string& node, const std::string& group, int step) {
+    const bool had_servers = groups_of_node_.contains(node);
+    count(groups_of_node_, node, group, step);
+    if (groups_of_node_.contains(node) != had_servers) nodes.insert(node);
+  };
+  const auto count_server = [&](const catalog::deployed_server* server, int step) {
+    if (server != nullptr) count_on_node(server->entry.node, /*group=*/{}, step);
+  };
+  const auto count_adapter = [&](const catalog::deployed_adapter* adapter, int step) {
+    if (adapter == nullptr || adapter->entry.replica_group.empty()) return;
+    count(groups_of_server_, adapter->entry.server, adapter->entry.replica_group, step);
+    count_on_node(adapter->entry.node, adapter->entry.replica_group, step);
+  };
+  const auto follow = [](const auto& before, const auto& after, const auto& count_record) {
+    observation::for_each_difference(before, after, [&](const auto* old_record, const auto* record) {
+      count_record(record, 1);
+      count_record(old_record, -1);
+    });
+  };
+  follow(previous.stored.servers(), stored.servers(), count_server);
+  follow(previous.stored.deployed_adapters(), stored.deployed_adapters(), count_adapter);
 }
 
 void problem_tracker::set_findings(std::string_view subject_type, std::string_view subject, const findings& found) {

@@ -35,7 +35,8 @@ class problem_tracker {
 
  private:
   using names = std::set<std::string, std::less<>>;
-  using groups_by_name = std::map<std::string, names, std::less<>>;
+  /// For each server or node, how many of its adapters are in each replica group.
+  using groups_by_name = std::map<std::string, std::map<std::string, int>, std::less<>>;
 
   void update_replicas(const observed_state& previous);
   void update_applications(const observed_state& previous, names& nodes, names& groups);
@@ -51,7 +52,7 @@ class problem_tracker {
 
   observed_state state_;
   groups_by_name groups_of_server_;
-  groups_by_name groups_of_node_;  ///< has an entry for every node with servers
+  groups_by_name groups_of_node_;  ///< also counts the node's servers, under the empty name
   names rolling_;                  ///< the applications with a rollout
   problem_map problems_;
   // The next two members are valid only during a call of `update`.
