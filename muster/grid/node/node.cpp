@@ -359,6 +359,9 @@ void node::handle_reload(instant now) {
   shared_.now = now;
   if (shared_.is_stopping || reload_deadline_ != instant_never) return;
   reload_deadline_ = now + std::chrono::seconds{1};
+  for (const auto& [id, record] : servers_) {
+    if (record.report_at != instant_never) advance(id);  // the next process needs a current adoption record
+  }
   for (const auto link : sessions_.open_links()) {
     shared_.effects.messages.push_back({link, node_protocol::reload_notice{}});
     notified_links_.push_back(link);
@@ -377,9 +380,12 @@ bool node::may_end() const {
 void node::advance(const std::string& id) {
   auto& record = servers_.at(id);
   record.life_cycle.advance();
-  dirty_servers_.insert(id);
+  const auto delay = record.life_cycle.take_report_delay();
+  const bool reports_now = delay == duration{} || reload_deadline_ != instant_never;
+  if (reports_now) dirty_servers_.insert(id);
+  record.report_at = reports_now ? instant_never : std::min(record.report_at, shared_.now + delay);
   deadlines_.erase({record.deadline, id});
-  record.deadline = record.life_cycle.next_deadline();
+  record.deadline = std::min(record.life_cycle.next_deadline(), record.report_at);
   if (record.deadline != instant_never) deadlines_.emplace(record.deadline, id);
 }
 

@@ -95,7 +95,8 @@ class node {
     entry(const found_server& directory, context& shared) : life_cycle{directory, shared} {}
 
     server life_cycle;
-    instant deadline{instant_never};  ///< the time under which `deadlines_` lists this server
+    instant deadline{instant_never};   ///< the time under which `deadlines_` lists this server
+    instant report_at{instant_never};  ///< when a delayed report is due (`server::take_report_delay`)
     std::optional<node_protocol::server_status> last_reported;
   };
 

@@ -1,6 +1,7 @@
 #include "muster/grid/node/process_run.hpp"
 
 #include <algorithm>
+#include <ranges>
 
 #include "muster/base/duration_text.hpp"
 #include "muster/grid/catalog/descriptor/program_traits.hpp"
@@ -49,7 +50,9 @@ bool process_run::has_all_registrations(const registration* incoming) const {
     return adapter.has_server_lifetime && !registered.adapters.contains(adapter.id) &&
            (incoming_adapter == nullptr || incoming_adapter->adapter != adapter.id);
   };
-  return (has_process || !running_plan->registers_process) && std::ranges::none_of(running_plan->adapters, is_missing);
+  // Begin with the last adapter, because most servers activate theirs in the order of the descriptor.
+  return (has_process || !running_plan->registers_process) &&
+         std::ranges::none_of(running_plan->adapters | std::views::reverse, is_missing);
 }
 
 bool process_run::hold_until_identified(const registration& command, const caller& requester) {

@@ -23,6 +23,9 @@ constexpr duration registration_delay_max = std::chrono::seconds{10};
 constexpr duration daemonising_time_max = std::chrono::seconds{5};
 /// How long after the deadline of a `spawn_process` its result may still be on the way.
 constexpr duration spawn_result_delay_max = std::chrono::seconds{1};
+constexpr std::size_t unbatched_adapters_max = 32;
+/// The delay grows with the size of a report, so that reports take a constant share of the time.
+constexpr duration report_delay_per_adapter = std::chrono::milliseconds{1};
 
 /// Whether the plan uses the data of this IceBox service. An empty `service` means the data of the whole server.
 bool uses_data(const descriptor::server_plan& plan, const std::string& service) {
@@ -102,6 +105,15 @@ void server::advance() {
   if (state() == server_state::deactivating || state() == server_state::activating) readiness_.note_restart();
   readiness_.advance(readiness_.is_pending() ? readiness_verdict() : std::nullopt, is_assigned());
   if (step_ == step::none && state() != server_state::deactivating) take_next_step();
+}
+
+duration server::take_report_delay() noexcept {
+  const bool may_delay = std::exchange(may_delay_report_, false) && batches_reports();
+  return may_delay ? report_delay_per_adapter * std::ssize(adapters()) : duration{};
+}
+
+bool server::batches_reports() const noexcept {
+  return state() == server_state::activating && run_->registered.adapters.size() >= unbatched_adapters_max;
 }
 
 void server::handle_deadlines() {
@@ -331,6 +343,7 @@ void server::handle(const action_done& done) {
   // is queued: an earlier command to disable the server may finish in between.
   if (finished_step == step::erasing_all && !done.failure) is_disabled_ = false;
   if (finished_step == step::installing && !done.failure) installed_.reported_failure.clear();
+  may_delay_report_ = finished_step == step::none;  // such as the `note_registration` that follows each adapter
   if (!done.failure) return;
   if (finished_step == step::installing) return fail_install(*done.failure);
   effects_.log(severity::error, finished_step != step::none ? "server_data_not_erased" : "server_not_signalled")
@@ -478,7 +491,8 @@ node_protocol::server_status server::status() const {
   }
   snapshot.ends = history_.ends;
   snapshot.port = {history_.last_start.port, history_.last_start.more_ports};
-  snapshot.starts_on_demand = starts_on_demand() && !shared_.is_stopping;
+  // While a report may lack adapters, make the replicas ask this node for them, as they do for a start on demand.
+  snapshot.starts_on_demand = (starts_on_demand() || batches_reports()) && !shared_.is_stopping;
   snapshot.activation_timeout = activation_timeout();
   snapshot.deactivation_timeout =
       pid != 0 ? run_->deactivation_timeout : timeout_or_default(desired_plan_->deactivation_timeout_s);

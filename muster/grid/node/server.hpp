@@ -74,6 +74,9 @@ class server {
 
   /// Takes the next step towards the desired state. Call it after each input, and at `next_deadline`.
   void advance();
+  /// How long the node may put off the server's report and adoption record after the latest input. Both list all
+  /// adapters, so renewing them for each adapter of a large server would take quadratic time. Call it once per input.
+  [[nodiscard]] duration take_report_delay() noexcept;
   /// Queues a new `adoption_record` if its content has changed. Call it before the effects of `advance` go to the
   /// driver.
   void update_adoption_record();
@@ -170,6 +173,8 @@ class server {
   [[nodiscard]] bool is_running() const noexcept { return run_ && run_->is_running(); }
   [[nodiscard]] bool is_active() const noexcept { return run_ && run_->is_active(); }
   [[nodiscard]] bool is_enabled() const noexcept { return !is_disabled_ && !disabled_until_ && !shared_.drained_at; }
+  /// Whether the server is starting, and has so many adapters that further ones are reported in batches.
+  [[nodiscard]] bool batches_reports() const noexcept;
   [[nodiscard]] bool has_mode(descriptor::activation_mode mode) const noexcept;
   [[nodiscard]] bool starts_on_demand() const noexcept;
   [[nodiscard]] bool wants_start() const noexcept;
@@ -211,6 +216,7 @@ class server {
   std::uint64_t step_ticket_{0};
   installation installed_;
   bytes adoption_record_;
+  bool may_delay_report_{false};  ///< the latest input has at most added an adapter that no request awaits
 
   // The state of the server's processes.
   std::optional<process_run> run_;  ///< empty while the server is inactive

@@ -21,6 +21,9 @@ void server::handle(const node_protocol::activate_adapter& command, const caller
   } else if (is_active()) {
     shared_.answer(requester, fail(errc::unavailable, "server '{}' is running, but has not activated adapter '{}'",
                                    effects_.id, command.adapter));
+  } else if (!starts_on_demand() && batches_reports()) {
+    // The replica has asked only because its report may be behind. It gets a new one before this answer.
+    shared_.answer(requester, {});
   } else if (!starts_on_demand() && !is_running() && !is_start_requested_) {
     shared_.answer(requester, fail(errc::unavailable,
                                    "the server's activation mode is manual; start it with `muster servers start`"));
@@ -181,6 +184,8 @@ result<void> server::set_adapter(const node_protocol::register_adapter& command)
         adapter->id, effects_.id,
         to_duration_text(std::chrono::ceil<std::chrono::seconds>(history_.late_registrations_until - shared_.now)));
   }
+  // A replica asks only for the adapters that it lacks, so report changed endpoints at once.
+  const bool joins_batch = batches_reports() && !adapters().contains(adapter->id);
   auto& registered_proxy = adapters()[adapter->id];
   if (is_active() && !registered_proxy.is_null() && registered_proxy != command.proxy &&
       !shared_.settings.allows_endpoints_override) {
@@ -191,10 +196,11 @@ result<void> server::set_adapter(const node_protocol::register_adapter& command)
                 run_->pid, adapter->id);
   }
   registered_proxy = command.proxy;
-  std::erase_if(start_waiters_, [&](const start_waiter& waiter) {
+  const auto answered = std::erase_if(start_waiters_, [&](const start_waiter& waiter) {
     if (waiter.adapter == adapter->id) shared_.answer(waiter.requester, {});
     return waiter.adapter == adapter->id;
   });
+  may_delay_report_ = joins_batch && answered == 0;
   check_activation();
   return {};
 }
