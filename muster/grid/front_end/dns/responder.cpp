@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <chrono>
 #include <functional>
-#include "muster/grid/front_end/dns/content.hpp"
 
 namespace muster::dns {
 namespace {
@@ -159,11 +158,11 @@ void responder::refresh(kept_reply& kept, record_type type, const services::view
   const bool is_current = reads_catalog ? kept.indexes == indexes : kept.indexes.first == indexes.first;
   if (is_current && !is_new && !is_node) return;
   kept.indexes = indexes;
-  auto content = content_of(kept.name, type, view, settings_);
-  if (content == kept.content && !is_new) return;
-  kept.content = std::move(content);
-  kept.by_first.assign(std::max<std::size_t>(kept.content.answers.size(), 1), {});
-  written_bytes_ += entry_overhead_bytes + 2 * sizeof(record) * kept.content.answers.size();
+  const auto count_before = kept.content.answers.size();
+  if (!update_content(kept.content, kept.sources, kept.name, type, view, settings_) && !is_new) return;
+  const auto count = kept.content.answers.size();
+  kept.by_first.assign(std::max<std::size_t>(count, 1), {});
+  written_bytes_ += entry_overhead_bytes + 3 * sizeof(record) * (count - std::min(count, count_before));
 }
 
 const responder::kept_reply& responder::kept_for(std::string_view name, record_type type, const services::view& view) {

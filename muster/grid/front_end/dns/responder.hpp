@@ -12,6 +12,7 @@
 #include <vector>
 #include "muster/base/instant.hpp"
 #include "muster/base/prng.hpp"
+#include "muster/grid/front_end/dns/content.hpp"
 #include "muster/grid/front_end/dns/packet.hpp"
 #include "muster/grid/front_end/dns/zone.hpp"
 #include "muster/grid/services/wake.hpp"
@@ -69,6 +70,7 @@ class responder {
     /// The change counters of the service and of the catalog when `content` was built, to detect a stale reply.
     std::pair<std::uint64_t, std::uint64_t> indexes{};
     reply content{};
+    record_sources sources{};
     std::vector<bytes> by_first{};  ///< the encoded reply for each rotation of the answers; built on demand
     std::map<config::ip_address, std::size_t> progress_by_sender{};  ///< each client's position in the SRV rotation
     bool is_used{false};  ///< Whether a query has used this reply since `forget_unused` last evicted replies.
