@@ -148,6 +148,8 @@ struct view {
   /// changes.
   catalog::named_map<catalog::named_map<place>> by_machine{};
   catalog::named_map<hidden_instance> hidden{};  ///< empty at an agent
+  /// An index from each `instance::host_name`, in lower case, to its instances.
+  catalog::named_map<catalog::named_map<place>> by_host_name{};
 
   /// Finds a service by name, ignoring case. Returns null if there is none.
   [[nodiscard]] const service* find(std::string_view name) const;

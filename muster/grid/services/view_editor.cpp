@@ -24,6 +24,23 @@ void tally(service& whole, const instance& one, int step) {
   }
 }
 
+/// Adds a place to one of the view's indexes, or removes it. An empty `name` is not indexed.
+void list_under(catalog::named_map<catalog::named_map<place>>& index, std::string_view name, const place& at,
+                bool is_there) {
+  if (name.empty()) return;
+  const auto* known = index.get(name);
+  auto places = known != nullptr ? *known : catalog::named_map<place>{};
+  const auto key = std::to_string(at.first.size()) + ':' + at.first + at.second;
+  if (is_there) {
+    places.put(key, at);
+  } else {
+    MUSTER_INVARIANT(places.get(key) != nullptr, "each instance is listed in each index");
+    places.erase(key);
+  }
+  if (!places.empty()) return index.put(name, std::move(places));
+  index.erase(name);
+}
+
 template <typename Value>
 bool point_at_equals(const std::shared_ptr<Value>& left, const std::shared_ptr<Value>& right) {
   return left == right || (left && right && *left == *right);
@@ -60,21 +77,6 @@ view_editor::view_editor(std::int64_t wall_clock_ms) {
   view_.index = view_.catalog_index = view_.absence_index = static_cast<std::uint64_t>(wall_clock_ms) * 25 + 1;
 }
 
-void view_editor::list_on_machine(std::string_view machine, const place& at, bool is_there) {
-  if (machine.empty()) return;
-  const auto* known = view_.by_machine.get(machine);
-  auto places = known != nullptr ? *known : catalog::named_map<place>{};
-  const auto key = std::to_string(at.first.size()) + ':' + at.first + at.second;
-  if (is_there) {
-    places.put(key, at);
-  } else {
-    MUSTER_INVARIANT(places.get(key) != nullptr, "each instance is listed on its machine");
-    places.erase(key);
-  }
-  if (!places.empty()) return view_.by_machine.put(machine, std::move(places));
-  view_.by_machine.erase(machine);
-}
-
 bool view_editor::put(const place& at, instance next, std::int64_t now_ms) {
   const auto* known = find(at);
   if (known != nullptr && point_at_equals(known->record, next.record) && point_at_equals(known->host, next.host) &&
@@ -87,7 +89,11 @@ bool view_editor::put(const place& at, instance next, std::int64_t now_ms) {
   if (known != nullptr) {
     next.history = known->history;
     tally(whole, *known, -1);
-    if (known->machine() != next.machine()) list_on_machine(known->machine(), at, /*is_there=*/false);
+    if (known->machine() != next.machine()) list_under(view_.by_machine, known->machine(), at, /*is_there=*/false);
+  }
+  if (known == nullptr || known->host_name() != next.host_name()) {
+    if (known != nullptr) list_under(view_.by_host_name, in_lower_case(known->host_name()), at, /*is_there=*/false);
+    list_under(view_.by_host_name, in_lower_case(next.host_name()), at, /*is_there=*/true);
   }
   if (known == nullptr || known->verdict.status != next.verdict.status) {
     if (next.history.size() == transitions_max) next.history.erase(next.history.begin());
@@ -100,7 +106,7 @@ bool view_editor::put(const place& at, instance next, std::int64_t now_ms) {
   const bool is_new_entry = known == nullptr || !have_same_entry(*known, next);
   if (is_new_entry) view_.catalog_index = view_.index;
   tally(whole, next, 1);
-  list_on_machine(next.machine(), at, /*is_there=*/true);
+  list_under(view_.by_machine, next.machine(), at, /*is_there=*/true);
   whole.instances.put(at.second, std::move(next));
   view_.by_name.put(at.first, std::move(whole));
   return is_new_entry;
@@ -109,7 +115,8 @@ bool view_editor::put(const place& at, instance next, std::int64_t now_ms) {
 void view_editor::erase(const place& at) {
   const auto* known = find(at);
   if (known == nullptr) return;
-  list_on_machine(known->machine(), at, /*is_there=*/false);
+  list_under(view_.by_machine, known->machine(), at, /*is_there=*/false);
+  list_under(view_.by_host_name, in_lower_case(known->host_name()), at, /*is_there=*/false);
   auto whole = *view_.by_name.get(at.first);
   tally(whole, whole.instances.erase(at.second)->value, -1);
   whole.index = view_.catalog_index = ++view_.index;

@@ -39,8 +39,6 @@ class view_editor {
   void set_summary(std::string_view name, const service_summary* known);
 
  private:
-  void list_on_machine(std::string_view machine, const place& at, bool is_there);
-
   view view_;
 };
 

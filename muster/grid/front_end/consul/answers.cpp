@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <boost/json/value_from.hpp>
 #include <map>
+#include <ranges>
 #include <set>
+#include <tuple>
 #include <utility>
 #include <vector>
 #include "muster/base/ascii.hpp"
@@ -25,9 +27,23 @@ bool has_wanted_meta(const reading& in, const catalog::host* host) {
   });
 }
 
-bool is_named(std::string_view name, std::string_view wanted) {
-  return name.size() == wanted.size() && in_lower_case(name) == in_lower_case(wanted);
-}
+/// Collects the instances of an answer, and then sorts them, so that a narrow query sorts only what it returns.
+class instance_sorter {
+ public:
+  explicit instance_sorter(const reading& in) : in_{in} {}
+
+  void add(const services::service& service, const services::instance& one) {
+    if (one.address().empty() || !has_wanted_meta(in_, one.host.get())) return;
+    found_.emplace(order{service.name, one.id(), one.host_name()}, &one);
+  }
+  [[nodiscard]] instance_list sorted() const { return found_ | std::views::values | std::ranges::to<std::vector>(); }
+
+ private:
+  using order = std::tuple<std::string_view, std::string_view, std::string_view>;
+
+  const reading& in_;
+  std::multimap<order, const services::instance*> found_;
+};
 
 template <typename Item, typename NodeOf>
 void sort_by_distance(const reading& in, std::vector<Item>& items, const NodeOf& node_of_item) {
@@ -41,32 +57,47 @@ void sort_by_distance(const reading& in, std::vector<Item>& items, const NodeOf&
 instance_list of_service(const reading& in, bool wants_passing = false) {
   const auto* service = in.state.services.find(in.wanted.name);
   if (service == nullptr) return {};
-  auto out = service->callable(wants_passing ? health::passing : health::critical);
-  std::erase_if(
-      out, [&](const auto* one) { return !one->has_tags(in.wanted.tags) || !has_wanted_meta(in, one->host.get()); });
+  const auto worst = wants_passing ? health::passing : health::critical;
+  instance_sorter found{in};
+  for (const auto& entry : service->instances) {
+    const auto& one = entry.value;
+    if (one.verdict.status <= worst && one.has_tags(in.wanted.tags)) found.add(*service, one);
+  }
+  auto out = found.sorted();
   sort_by_distance(in, out, [](const auto* one) { return node_of(*one); });
   return out;
 }
 
-/// Returns the instances on `node`, or on all nodes if it is empty.
-instance_list of_node(const reading& in, std::string_view node = {}) {
-  instance_list out;
-  for (const auto* service : in.state.services.sorted()) {
-    for (const auto* one : service->callable(health::critical)) {
-      if ((node.empty() || is_named(one->host_name(), node)) && has_wanted_meta(in, one->host.get())) {
-        out.push_back(one);
-      }
-    }
+instance_list of_node(const reading& in, std::string_view node) {
+  const auto& view = in.state.services;
+  instance_sorter found{in};
+  if (const auto* places = view.by_host_name.get(in_lower_case(node))) {
+    for (const auto& at : *places) found.add(*view.by_name.get(at.value.first), *view.find(at.value));
   }
-  return out;
+  return found.sorted();
 }
 
-/// Returns the host named `node`, or all hosts if it is empty. The result is keyed by name.
-std::map<std::string_view, node_ref> hosts_of(const reading& in, std::string_view node = {}) {
+/// Returns the instances whose status is `best` or worse. No check of an instance is worse than its status.
+instance_list of_all_nodes(const reading& in, health best = health::passing) {
+  instance_sorter found{in};
+  for (const auto& entry : in.state.services.by_name) {
+    const auto& service = entry.value;
+    if (best != health::passing && service.count(best) + service.count(health::critical) == 0) continue;
+    for (const auto& one : service.instances) {
+      if (one.value.verdict.status >= best) found.add(service, one.value);
+    }
+  }
+  return found.sorted();
+}
+
+/// Returns the hosts, keyed by name. If `status` is set, it returns only those that have such a check.
+std::map<std::string_view, node_ref> hosts_of(const reading& in, std::optional<health> status = {}) {
+  const auto has_status = [&](const catalog::service_check& check) { return check.last.status == status; };
   std::map<std::string_view, node_ref> out;
   for (const auto& entry : in.state.services.hosts) {
     const auto* host = entry.value.get();
-    if ((node.empty() || is_named(host->name, node)) && has_wanted_meta(in, host)) out[host->name] = {host};
+    if (status && std::ranges::none_of(host->checks, has_status)) continue;
+    if (has_wanted_meta(in, host)) out[host->name] = {host};
   }
   return out;
 }
@@ -169,7 +200,7 @@ result<written> catalog_services(const reading& in) {
   item_writer out{"{}", in};
   std::map<std::string_view, std::set<std::string_view>> tags_by_name;
   if (in.filter || !in.wanted.node_meta.empty()) {
-    for (const auto* one : of_node(in)) {
+    for (const auto* one : of_all_nodes(in)) {
       if (in.filter && !out.admits(catalog_entry(in, *one))) continue;
       const auto& described = one->record->instance;
       tags_by_name[view.find(described.name)->name].insert(described.tags.begin(), described.tags.end());
@@ -195,7 +226,7 @@ result<written> catalog_service(const reading& in) {
 
 result<written> catalog_nodes(const reading& in) {
   auto nodes = hosts_of(in);
-  for (const auto* one : of_node(in)) nodes.try_emplace(one->host_name(), node_of(*one));
+  for (const auto* one : of_all_nodes(in)) nodes.try_emplace(one->host_name(), node_of(*one));
   item_writer out{"[]", in};
   std::vector<std::pair<std::string_view, node_ref>> sorted{nodes.begin(), nodes.end()};
   sort_by_distance(in, sorted, [](const auto& entry) { return entry.second; });
@@ -222,15 +253,18 @@ result<written> health_service(const reading& in) {
 result<written> health_checks(const reading& in) { return checks_text(in, /*nodes=*/{}, of_service(in)); }
 
 result<written> health_node(const reading& in) {
-  return checks_text(in, hosts_of(in, in.wanted.name), of_node(in, in.wanted.name));
+  std::map<std::string_view, node_ref> nodes;
+  if (const auto* host = in.state.services.find_host(in.wanted.name)) nodes[host->name] = {host};
+  return checks_text(in, nodes, of_node(in, in.wanted.name));
 }
 
 result<written> health_state(const reading& in) {
   if (in.wanted.name == "unknown") return written{"[]"};
-  if (in.wanted.name != "any" && !catalog::parse_health(in.wanted.name)) {
+  const auto status = catalog::parse_health(in.wanted.name);
+  if (in.wanted.name != "any" && !status) {
     return fail(errc::invalid_argument, "the state must be any, passing, warning or critical");
   }
-  return checks_text(in, hosts_of(in), of_node(in), in.wanted.name);
+  return checks_text(in, hosts_of(in, status), of_all_nodes(in, status.value_or(health::passing)), in.wanted.name);
 }
 
 result<written> status_leader(const reading& in) { return written{serialize_json(json::string_view{in.state.leader})}; }
