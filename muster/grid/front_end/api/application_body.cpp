@@ -3,10 +3,9 @@
 #include <algorithm>
 #include <sstream>
 
-#include <boost/json/parse.hpp>
-
 #include "muster/base/trim.hpp"
 #include "muster/base/utf8.hpp"
+#include "muster/grid/front_end/api/json_text.hpp"
 
 namespace muster::api {
 namespace {
@@ -60,16 +59,10 @@ result<carried_files> unpack_body(std::string_view body, xml::options& options) 
   if (text.empty()) return fail(errc::invalid_argument, "the request has no application in its body");
   if (!text.starts_with('{')) return carried_files{{{"body", std::string{body}}}, "body", xml::content_form::bytes};
 
-  json::parse_options limits;
-  limits.max_depth = 8;
-  json::error_code damage;
-  const auto parsed = json::parse(text, damage, {}, limits);
-  if (damage) {
-    return fail(errc::invalid_argument, "the body is not JSON, or is nested more than 8 levels deep: {}",
-                damage.message());
-  }
+  const auto parsed = parse_json_body(without_byte_order_mark(body), /*depth_max=*/8);
+  if (!parsed) return fail(parsed.error());
   carried_files files;
-  for (const auto& member : parsed.as_object()) {
+  for (const auto& member : parsed->as_object()) {
     if (read_body_member(member.key(), member.value(), files, options)) continue;
     return fail(errc::invalid_argument,
                 "the body may have only 'files' and 'variables' (objects of strings), 'main' (a string) and 'targets' "

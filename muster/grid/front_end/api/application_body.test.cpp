@@ -31,5 +31,19 @@ TEST(application_body, that_is_json_does_not_have_its_files_decoded_twice) {
   }
 }
 
+TEST(application_body, with_millions_of_json_values_is_rejected_before_it_is_parsed) {
+  // The text is cut short, so the parser would report a syntax error.
+  std::string numbers = R"({"main": "\\", "targets": [)";
+  for (int i = 0; i < 200'000; ++i) numbers += "1,";
+  EXPECT_EQ(name_in_body(numbers), "the body has more than 200000 JSON values");
+  const auto file = R"(<icegrid><!--\")" + std::string(300'000, ',') + "--><application name='a'/></icegrid>";
+  EXPECT_EQ(name_in_body(R"({"files": {"a": ")" + file + R"("}})"), "a");
+}
+
+TEST(application_body, with_a_json_syntax_error_gets_its_position) {
+  EXPECT_THAT(name_in_body("{?"), testing::EndsWith("at line 1, column 2"));
+  EXPECT_THAT(name_in_body("\n{\"main\":\n  ?}"), testing::EndsWith("at line 3, column 3"));
+}
+
 }  // namespace
 }  // namespace muster::api

@@ -1,10 +1,10 @@
 #include "muster/grid/front_end/consul/field_reader.hpp"
 
 #include <algorithm>
-#include <boost/json/parse.hpp>
 #include "muster/base/ascii.hpp"
 #include "muster/base/duration_text.hpp"
 #include "muster/base/utf8.hpp"
+#include "muster/grid/front_end/api/json_text.hpp"
 
 namespace muster::consul {
 
@@ -23,12 +23,12 @@ std::string field_key(std::string_view name) {
 
 json::value parse_body(std::string_view body, result<void>& outcome) {
   body = without_byte_order_mark(body);
-  json::error_code failure;
-  auto parsed = json::parse(body.size() <= body_bytes_max ? body : "", failure);
-  if (failure) {
-    outcome = fail(errc::invalid_argument, "the body must be JSON in UTF-8, of at most {} bytes", body_bytes_max);
-  }
-  return parsed;
+  auto parsed = body.size() <= body_bytes_max ? api::parse_json_body(body)
+                                              : fail(errc::limit_exceeded, "the body has {} bytes, but the limit is {}",
+                                                     body.size(), body_bytes_max);
+  if (parsed) return *std::move(parsed);
+  outcome = fail(parsed.error());
+  return nullptr;
 }
 
 std::optional<duration> parse_go_duration(std::string_view text) {

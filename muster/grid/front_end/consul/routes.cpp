@@ -291,6 +291,7 @@ api::response refusal_of(const error& cause) {
 }
 
 api::response refusal_of_body(const error& cause) {
+  if (cause.code == errc::limit_exceeded) return api::to_response(cause, 413);
   // Here `not_found` can only mean an unknown datacenter, which Consul answers with 500.
   return cause.code == errc::not_found ? api::to_response(cause, 500) : refusal_of(cause);
 }
