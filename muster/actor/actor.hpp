@@ -76,7 +76,7 @@ class actor {
   virtual void on_drained(context&) {}
   /// Called once, after the last message and after all children have stopped. A restart destroys this object without
   /// calling `on_stop`, and so does an expired lease of a singleton or an entity. So release resources in the
-  /// destructor.
+  /// destructor. It cannot `co_await`, but may call `run_blocking`, and the stop then waits for that call.
   virtual void on_stop(context&) {}
 };
 
@@ -122,7 +122,7 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
   void write(const event& entry) const;
 
   /// Requests one call of `actor::on_drained`, when the mailbox is empty or after 1,000 more messages, whichever comes
-  /// first. Use it to batch work over many messages.
+  /// first. Use it to batch work over many messages. A graceful stop makes the call before `on_stop`.
   void call_when_drained();
 
   /// Stops this actor after the current message. Queued messages become dead letters.
@@ -154,11 +154,13 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
   bool cancel(timer_id id);
 
   /// Sends `make_request(reply_to)` to `target`, where `reply_to` is a temporary ref for the answer. Calls
-  /// `on_reply(result<Reply>)` exactly once, on a turn of this actor, unless this actor stops or restarts first. The
-  /// result is the first answer or an error:
+  /// `on_reply(result<Reply>)` exactly once, on a turn of this actor, unless this actor fails or stops at once. A
+  /// graceful stop waits for the callback, for up to half of the shutdown timeout. The result is the first answer or an
+  /// error:
   /// - `timed_out`: no answer came in time.
   /// - `unavailable`: `target` stopped without answering, or its node is unreachable.
   /// - `limit_exceeded`: the mailbox of `target` is full, or `target` is overloaded.
+  /// - `conflict`: the stop or restart of `target` waits for this actor.
   ///
   /// Unless `is_safe_to_repeat(error)`, `target` may have handled the request, or may still handle it later.
   template <typename Reply, typename Request, typename MakeRequest, typename OnReply>

@@ -28,6 +28,8 @@ class blocking_call {
     if (function_) {
       metrics_.handle_left();
       metrics_.count(request_outcome::stopped);
+      owner().shared_kernel()->handle_dropped(1);
+      state_->is_exception_seen = true;  // it is no failure of the function, so do not log it
       state_->exception = std::make_exception_ptr(refused{{errc::unavailable, "the blocking call was cancelled"}});
     }
     const boost::intrusive_ptr<cell> receiver{&owner()};
@@ -90,10 +92,13 @@ awaitable<void> start_sleep(cell& owner, duration delay) {
 void start_blocking_call(const spawn_location& location, std::shared_ptr<work_state> state, task call) {
   location.parent->intake().handle_blocking_call();
   using factory = typed_instance_factory<blocking_caller, blocking_call>;
-  auto spawned = spawn_at(location, {.threads = actor_threads::blocking}, "a blocking call",
-                          make_as<instance_factory<std::monostate>, factory>(
-                              std::in_place, blocking_call{std::move(state), std::move(call)}));
-  if (!spawned) throw refused{std::move(spawned).error()};
+  auto function = make_as<instance_factory<std::monostate>, factory>(std::in_place,
+                                                                     blocking_call{std::move(state), std::move(call)});
+  // Unlike `spawn_at`, this also works while the parent is stopping.
+  auto args = prepare_spawn(location, {.threads = actor_threads::blocking}, "a blocking call", /*can_restart=*/false);
+  const auto started =
+      add_and_start(new typed_cell<std::monostate>{*std::move(args), std::move(function)}, location.parent.get());
+  if (!started) throw refused{started.error()};
 }
 
 }  // namespace muster::actor_kernel

@@ -20,7 +20,7 @@ namespace actor_kernel {
 [[nodiscard]] instant approximate_now(const cell& actor);
 awaitable<void> start_sleep(cell& owner, duration delay);
 /// Runs `call` in a new child of the actor that owns `state`, and notifies that actor when the call is done. Throws
-/// `refused` if the actor is stopping.
+/// `refused` if the actor system has stopped.
 void start_blocking_call(const spawn_location& location, std::shared_ptr<work_state> state, task call);
 
 /// Passes the result of an ask to the `awaitable` of the actor that asked.

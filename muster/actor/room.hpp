@@ -8,7 +8,8 @@
 #include "muster/actor/actor_system.hpp"
 
 /// Backpressure: lets a fast sender wait until its target has room, so that no message is rejected. The target is a
-/// `topic` or an `actor_ref`, which may refer to a singleton or an entity.
+/// `topic` or an `actor_ref`, which may refer to a singleton or an entity. A wait fails with `conflict` if the
+/// target's restart waits for the sender.
 namespace muster {
 
 template <typename T>
@@ -18,8 +19,19 @@ concept bounded_target = std::copy_constructible<T> && requires(const T& target)
 
 namespace actor_kernel {
 
-[[nodiscard]] result<void> wait_for_room(kernel_state& kernel, const std::function<bool()>& has_room, duration timeout);
-void when_room(cell& sender, std::function<bool()> has_room, duration timeout, std::function<void(result<void>)> done);
+/// A `bounded_target` without its type.
+struct room_target {
+  template <bounded_target Target>
+  explicit room_target(const Target& target) : has_room{[target] { return target.has_room(); }} {
+    if constexpr (std::derived_from<Target, any_ref>) receiver = refs::target(target);
+  }
+
+  std::function<bool()> has_room;
+  endpoint_ptr receiver;  ///< null unless the target is a ref
+};
+
+[[nodiscard]] result<void> wait_for_room(kernel_state& kernel, const room_target& target, duration timeout);
+void when_room(cell& sender, room_target target, duration timeout, std::function<void(result<void>)> done);
 
 }  // namespace actor_kernel
 
@@ -27,15 +39,16 @@ void when_room(cell& sender, std::function<bool()> has_room, duration timeout, s
 /// instead.
 template <bounded_target Target>
 [[nodiscard]] result<void> wait_for_room(const actor_system& system, const Target& target, any_duration timeout) {
-  return actor_kernel::wait_for_room(*system.kernel(), [&] { return target.has_room(); }, timeout);
+  if (target.has_room()) return {};
+  return actor_kernel::wait_for_room(*system.kernel(), actor_kernel::room_target{target}, timeout);
 }
 
-/// Calls `done` in a later turn of this actor: with success once `target.has_room()`, or with `timed_out`. Like a
-/// timer, the wait is cancelled when the actor stops or restarts.
+/// Calls `done` in a later turn of this actor: with success once `target.has_room()`, or with `timed_out`. A stop
+/// or restart treats `done` like the callback of an ask.
 template <typename M, bounded_target Target>
-void when_room(actor_context<M>& self, Target target, any_duration timeout, std::function<void(result<void>)> done) {
-  actor_kernel::when_room(
-      *self.here().parent, [target = std::move(target)] { return target.has_room(); }, timeout, std::move(done));
+void when_room(actor_context<M>& self, const Target& target, any_duration timeout,
+               std::function<void(result<void>)> done) {
+  actor_kernel::when_room(self.cell_in_turn(), actor_kernel::room_target{target}, timeout, std::move(done));
 }
 
 }  // namespace muster

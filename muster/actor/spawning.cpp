@@ -41,10 +41,10 @@ result<void> check_options(const spawn_options& options, cell::level tree_level,
   if (!options.name.empty()) {
     if (const auto valid = check_actor_name(options.name, tree_level); !valid) return fail(valid.error());
   }
-  if (options.on_failure.on_failure == supervision::action::restart && !can_restart) {
+  if (options.on_failure.restarts() && !can_restart) {
     return fail(errc::invalid_argument,
                 "cannot spawn the actor '{}' with restart on failure: the arguments of its constructor cannot be "
-                "copied; pass copyable arguments, or use supervision::action::stop",
+                "copied; pass copyable arguments, or use supervision::action::stop without a backoff",
                 options.name);
   }
   if (options.on_failure.window <= duration{0} || options.on_failure.backoff < duration{0}) {
@@ -98,9 +98,6 @@ result<cell::init_args> prepare_spawn(const spawn_location& location, const spaw
 }
 
 result<void> add_and_start(const boost::intrusive_ptr<cell>& new_cell, cell* parent) {
-  if (parent != nullptr && (!parent->life().cycle().is_alive() || parent->life().cycle().is_ending())) {
-    return fail(errc::unavailable, "{} is stopping and cannot spawn new children", parent->path());
-  }
   if (new_cell->kernel().is_inherited()) return fail(new_cell->kernel().stopped_error());
   auto& executor = new_cell->shared_kernel()->executor();
   const bool has_own_thread = new_cell->turns() == turn_kind::own_thread;
@@ -119,10 +116,14 @@ result<void> add_and_start(const boost::intrusive_ptr<cell>& new_cell, cell* par
 result<endpoint_ptr> spawn_cell(const spawn_location& location, const spawn_options& options,
                                 std::string_view actor_type, bool can_restart,
                                 const std::function<cell*(cell::init_args&&)>& make_cell) {
+  cell* const parent = location.parent.get();
+  if (parent != nullptr && (!parent->life().cycle().is_alive() || parent->life().cycle().is_ending())) {
+    return fail(errc::unavailable, "{} is stopping and cannot spawn new children", parent->path());
+  }
   auto prepared = prepare_spawn(location, options, actor_type, can_restart);
   if (!prepared) return fail(std::move(prepared).error());
   boost::intrusive_ptr<cell> new_cell{make_cell(*std::move(prepared))};
-  return add_and_start(new_cell, location.parent.get()).transform([&] { return endpoint_ptr{std::move(new_cell)}; });
+  return add_and_start(new_cell, parent).transform([&] { return endpoint_ptr{std::move(new_cell)}; });
 }
 
 }  // namespace muster::actor_kernel

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 
 #include "muster/base/instant.hpp"
 
@@ -22,10 +23,12 @@ struct supervision {
   };
 
   action on_failure{action::stop};
-  /// The most restarts within `window`. One more failure stops the actor.
-  std::size_t restarts_max{10};
+  /// The most restarts within `window`. One more failure stops the actor. By default, the limit is 10 without a
+  /// `backoff`, and there is none with a `backoff`.
+  std::optional<std::size_t> restarts_max{};
   duration window{std::chrono::minutes{1}};
-  /// The delay before the new instance is created. Messages stay queued during this time.
+  /// The delay before the new instance is created. Messages stay queued during this time. A backoff implies the
+  /// action `restart`.
   duration backoff{0};
   bool is_unchosen{false};  ///< internal: true if the user left `spawn_options::on_failure` at its default
   /// Internal: if true, an instance that has thrown an exception is kept until its other coroutines have finished. It
@@ -34,6 +37,10 @@ struct supervision {
   /// If this is above 0, the backoff is exponential: it doubles with each restart, up to this limit. It returns to
   /// `backoff` once an instance has run for this long.
   duration backoff_max{0};
+
+  [[nodiscard]] constexpr bool restarts() const noexcept {
+    return on_failure == action::restart || backoff > duration{0};
+  }
 };
 
 }  // namespace muster

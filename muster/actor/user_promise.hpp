@@ -2,7 +2,6 @@
 
 // Defines `muster::promise`. Include coroutine.hpp instead of this file.
 
-#include <atomic>
 #include <memory>
 #include <type_traits>
 #include <utility>
@@ -27,22 +26,22 @@ namespace muster {
 template <typename T>
 class promise {
  public:
-  /// Call it in a turn of the actor.
+  /// Call it in a turn of the actor. After `timeout`, the promise fails with `timed_out`. Like a timer, the timeout
+  /// is cancelled when the actor stops or restarts.
   template <typename M>
-  explicit promise(actor_context<M>& self)
+  explicit promise(actor_context<M>& self, any_duration timeout = duration::max())
       : state_{std::make_shared<actor_kernel::typed_work_state<T>>(self.cell_in_turn())} {
-    state_->is_promise = true;
-    state_->asked_at = self.now();
+    actor_kernel::work_state::begin_promise(state_, timeout);
   }
-  promise(promise&& other) noexcept : state_{std::move(other.state_)}, is_fulfilled_{other.is_fulfilled_.load()} {}
+  promise(promise&& other) noexcept = default;
   promise& operator=(promise&& other) noexcept {
     promise replaced{std::move(other)};
     state_.swap(replaced.state_);
-    is_fulfilled_ = replaced.is_fulfilled_.exchange(is_fulfilled_);
     return *this;
   }
   ~promise() {
-    if (state_ && !is_fulfilled_) set_error({errc::unavailable, "the promise was destroyed before it was fulfilled"});
+    if (!state_ || state_->is_fulfilled()) return;
+    set_error({errc::unavailable, "the promise was destroyed before it was fulfilled"});
   }
 
   /// Only the instance of the actor that has created the promise may await the result. Throws `refused` if this object
@@ -69,14 +68,13 @@ class promise {
 
  private:
   bool fulfil(result<T> outcome) {
-    if (!state_ || is_fulfilled_.exchange(true)) return false;
+    if (!state_ || !state_->try_claim_promise()) return false;
     state_->outcome.emplace(std::move(outcome));
     actor_kernel::work_state::handle_fulfilled(state_);
     return true;
   }
 
   std::shared_ptr<actor_kernel::typed_work_state<T>> state_;
-  std::atomic<bool> is_fulfilled_{false};
 };
 
 }  // namespace muster

@@ -1,6 +1,5 @@
 #include "muster/receptionist/service_host.hpp"
 
-#include <limits>
 #include <string>
 #include <vector>
 
@@ -44,9 +43,8 @@ spawn_options service_host::with_restarts(spawn_options options, bool can_restar
   const supervision given = options.on_failure;
   if (can_restart && given.is_unchosen && given.on_failure == supervision::action::stop) {
     // Restart without a limit, so that bad requests cannot stop a service.
-    options.on_failure = {supervision::action::restart, std::numeric_limits<std::size_t>::max(),
-                          /*window=*/std::chrono::seconds{1}, given.backoff};
-    options.on_failure.backoff_max = given.backoff_max;
+    options.on_failure.on_failure = supervision::action::restart;
+    options.on_failure.restarts_max = given.restarts_max.value_or(actor_kernel::supervisor::no_limit);
   }
   // When one coroutine throws, keep the actor's other coroutines running. Do not keep them if the program has
   // configured a stop or a backoff, because both mean that all of the actor's work should end.

@@ -9,6 +9,7 @@
 
 #include "muster/actor/kernel/ask_origin.hpp"
 #include "muster/actor/kernel/block_cache.hpp"
+#include "muster/actor/kernel/cell.hpp"
 #include "muster/actor/kernel/timer_key.hpp"
 #include "muster/actor/kernel/warnings.hpp"
 #include "muster/actor/kernel/watcher_set.hpp"
@@ -17,6 +18,9 @@
 #include "muster/base/result.hpp"
 
 namespace muster::actor_kernel {
+
+/// The actor whose turn runs on this thread, or null.
+[[nodiscard]] cell* actor_here() noexcept;
 
 /// An *ask* is a request that waits for one answer. The request carries `reply_to`, a ref to which the answer is sent.
 /// Any thread may use this object. The ask ends once, at the first of these events:
@@ -64,6 +68,10 @@ class pending_ask : public endpoint, public short_lived {
 
   /// The actor that was asked, or null if the request went to a null ref.
   [[nodiscard]] const endpoint* target() const noexcept { return target_.get(); }
+  /// The local actor that takes the target's messages now, or null. Do not call this under a lock.
+  [[nodiscard]] endpoint_ptr receiver() const { return target_ ? target_->mailbox_owner() : nullptr; }
+  /// The actor that may be waiting for the answer, or null.
+  [[nodiscard]] const cell* waiter() const noexcept { return asker_ != nullptr ? asker_ : caller_.get(); }
 
   // These functions count the holders of `reply_to`, because any holder may still answer. The holders are the local
   // `reply_endpoint` and each node to which `reply_to` was sent.
@@ -114,6 +122,8 @@ class pending_ask : public endpoint, public short_lived {
   const request_ptr record_;
   const timer_key timer_;
   cell* const asker_;
+  /// The actor or blocking call that has asked without its context, and so may be blocking its thread on a future.
+  const boost::intrusive_ptr<cell> caller_{asker_ == nullptr ? actor_here() : nullptr};
   std::atomic<bool> has_ended_{false};
   std::atomic<bool> is_answer_queued_{false};
   std::atomic<std::int64_t> holders_{1};  ///< the holders of `reply_to`; at first only the local `reply_endpoint`

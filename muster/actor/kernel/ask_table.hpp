@@ -1,6 +1,7 @@
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -43,6 +44,8 @@ class ask_table {
   /// Keeps a copy of `token` until all asks that are open now have ended, so that its destructor can signal their end.
   /// `token` may be null. Returns false if no ask is open.
   bool hold_until_ended(const std::shared_ptr<void>& token);
+
+  std::atomic<instant> next_cycle_search{instant::min()};  ///< see `break_wait_cycles`
 
  private:
   struct shard;

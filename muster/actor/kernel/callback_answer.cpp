@@ -6,6 +6,7 @@
 #include "muster/actor/actor.hpp"
 #include "muster/actor/kernel/kernel_state.hpp"
 #include "muster/actor/kernel/turn_watch.hpp"
+#include "muster/actor/kernel/user_exception.hpp"
 
 namespace muster::actor_kernel {
 namespace {
@@ -23,23 +24,13 @@ class owed_callback {
     turn_watch::note_operation(callback_operation);
     try {
       function_();
-    } catch (const std::exception& thrown) {
-      report(thrown.what());
     } catch (...) {
-      report("an exception that is not a std::exception");
+      log_ignored(*kernel_, std::current_exception(), callback_operation.log_name,
+                  "the callback of an ask threw an exception, which was ignored; fix the callback");
     }
   }
 
  private:
-  void report(std::string_view cause) const {
-    kernel_->write(
-        event{severity::error, "function_of_user_failed"}
-            .with("node", kernel_->node().name)
-            .with("doing", callback_operation.log_name)
-            .with("cause", cause)
-            .with("message", "the callback of an ask threw an exception, which was ignored; fix the callback"));
-  }
-
   std::shared_ptr<kernel_state> kernel_;
   task function_;
 };

@@ -56,7 +56,7 @@ struct cancellation::table {
 
     void apply(stop_order order) noexcept {
       if (order >= stop_order::drained) without_deadline.request_stop();
-      if (order > stop_order::drained) with_deadline.request_stop();
+      if (order > stop_order::overdue) with_deadline.request_stop();
     }
   };
   // Request a stop only outside the lock, because that runs the user's callbacks.

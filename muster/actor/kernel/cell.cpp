@@ -109,6 +109,8 @@ void cell::check_in_turn() const {
                              path())}};
 }
 
+cell* actor_here() noexcept { return running_actor; }
+
 std::uint8_t ask_depth_here() noexcept { return running_actor != nullptr ? running_actor->work().ask_depth : 0; }
 
 trace_ptr* trace_of_turn() noexcept { return running_actor != nullptr ? &running_actor->work().trace : nullptr; }
@@ -247,7 +249,7 @@ bool cell::may_run_on_sender() noexcept {
 }
 
 bool cell::notify_drained() noexcept {
-  if (instance_.used_coroutines() != nullptr && instance_.coroutines().holds_back()) return false;
+  if (instance_.holds_back()) return false;
   on_drained_countdown_ = 0;
   return life_.call_on_drained();
 }

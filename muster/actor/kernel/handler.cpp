@@ -1,5 +1,7 @@
 #include "muster/actor/kernel/handler.hpp"
 
+#include "muster/actor/kernel/user_exception.hpp"
+
 namespace muster::actor_kernel {
 
 error unanswerable(const endpoint& target, const message_type& request) {
@@ -25,18 +27,9 @@ void answer_with_error(const cell& handler_cell, const any_ref& reply_to, const 
 void answer_with_exception(const cell& handler_cell, const any_ref& reply_to, const std::exception_ptr& exception) {
   if (!reply_to) return;
   // Supervision logs the exception, so nothing is logged here if `reply_to` does not belong to an ask.
-  const auto fail_ask = [&](std::string_view text) {
-    refs::target(reply_to)->try_fail_ask(
-        {errc::outcome_unknown,
-         fmt::format("{} threw an exception while handling the request: {}", handler_cell.address(), text)});
-  };
-  try {
-    std::rethrow_exception(exception);
-  } catch (const std::exception& thrown) {
-    fail_ask(thrown.what());
-  } catch (...) {
-    fail_ask("an exception that is not a std::exception");
-  }
+  refs::target(reply_to)->try_fail_ask(
+      {errc::outcome_unknown, fmt::format("{} threw an exception while handling the request: {}",
+                                          handler_cell.address(), text_of(exception))});
 }
 
 }  // namespace muster::actor_kernel

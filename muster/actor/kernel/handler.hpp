@@ -109,6 +109,7 @@ struct answer_sender {
     work_state::when_done(work.state(), [*this, state, owed = owed_answer{reply_to}]() mutable {
       owed.settle();
       if (state->exception) {
+        state->is_exception_seen = true;
         answer_with_exception(*handler_cell, reply_to, state->exception);
         return handler_cell->instance().coroutines().handle_exception(state->exception);
       }

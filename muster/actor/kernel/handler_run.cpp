@@ -6,6 +6,7 @@
 
 #include "muster/actor/kernel/kernel_state.hpp"
 #include "muster/actor/kernel/rejection.hpp"
+#include "muster/actor/kernel/user_exception.hpp"
 
 namespace muster::actor_kernel {
 
@@ -23,21 +24,13 @@ handler_run::~handler_run() { finish(request_outcome::handled); }
 
 template <typename Hook>
 void handler_run::call_hook(const Hook& hook) noexcept {
-  const auto report = [this](std::string_view cause) {
-    actor_.write(event{severity::error, "function_of_user_failed"}
-                     .with("node", actor_.node().name)
-                     .with("doing", "a hook of a trace")
-                     .with("cause", cause)
-                     .with("message", "a trace hook threw an exception, so a span may be missing; fix the hook"));
-  };
   // Run the hook without a trace. It may send its span to an actor, and a traced message would trigger it again.
   const trace_scope untraced{trace_ptr{}};
   try {
     if (hook) hook(*span_);
-  } catch (const std::exception& thrown) {
-    report(thrown.what());
   } catch (...) {
-    report("an exception that is not a std::exception");
+    log_ignored(*actor_.shared_kernel(), std::current_exception(), "a hook of a trace",
+                "a trace hook threw an exception, so a span may be missing; fix the hook");
   }
 }
 

@@ -10,6 +10,7 @@
 #include "muster/actor/kernel/kernel_state.hpp"
 #include "muster/actor/kernel/signal.hpp"
 #include "muster/actor/kernel/turn_watch.hpp"
+#include "muster/actor/kernel/work_state.hpp"
 
 namespace muster::actor_kernel {
 namespace {
@@ -47,6 +48,7 @@ struct instance::activities {
   std::unordered_map<any_ref, watch> watched;
   std::unordered_map<std::uint64_t, timer> timers;
   std::unique_ptr<coroutine_set> coroutines;
+  std::unordered_map<const work_state*, std::shared_ptr<work_state>> promises;
 };
 
 instance::instance(cell& owner, std::uint32_t coroutines_max) noexcept
@@ -65,9 +67,9 @@ std::size_t instance::clean_up(std::optional<std::uint64_t> retired) noexcept {
   // Stop the tokens first, because the destructor of a coroutine's variable may wait for the work that has a token.
   cancellation_.handle_instance_ended(retired);
   // Coroutines are destroyed next, because the destructors of their variables may use timers and watches.
-  std::size_t coroutine_count = 0;
+  std::size_t lost_count = retired ? 0 : std::exchange(callback_count_, 0);
   if (coroutine_set* const open = used_coroutines()) {
-    coroutine_count = retired ? open->destroy_retired(*retired) : open->destroy_all();
+    lost_count += retired ? open->destroy_retired(*retired) : open->destroy_all();
   }
   if (activities_) {
     const auto timers = take_generation(activities_->timers, retired);
@@ -81,11 +83,13 @@ std::size_t instance::clean_up(std::optional<std::uint64_t> retired) noexcept {
       activities_ = nullptr;
     }
   }
-  const stop_when urgency = owner_.life().must_stop_now() ? stop_when::now : stop_when::drained;
+  // The blocking calls of `on_stop` run even after an immediate stop.
+  const bool is_urgent = owner_.life().must_stop_now() && owner_.life().cycle().stage != life_stage::finishing;
+  const stop_when urgency = is_urgent ? stop_when::now : stop_when::drained;
   for (cell* const child : children_) {
     if (!retired || child->life().parent_generation() == retired) child->handle_stop(urgency);
   }
-  return coroutine_count;
+  return lost_count;
 }
 
 void instance::end() noexcept {
@@ -117,8 +121,19 @@ bool instance::has_generation(std::uint64_t wanted) const noexcept {
   return wanted == generation() || (used_coroutines() != nullptr && used_coroutines()->is_retired(wanted));
 }
 
+void instance::next_generation() noexcept {
+  generation_.store(generation() + 1, std::memory_order_relaxed);
+  callback_count_ = 0;
+}
+
+work_context instance::expect_callback() noexcept {
+  if (owner_.work().generation == generation()) ++callback_count_;
+  return owner_.work().for_later();
+}
+
 bool instance::try_continue(const work_context& origin) noexcept {
   if (!has_generation(origin.generation)) return false;
+  if (origin.generation == generation()) --callback_count_;
   owner_.work() = origin;
   return true;
 }
@@ -133,6 +148,30 @@ coroutine_set& instance::make_coroutines() {
 
 bool instance::has_open_coroutines() const noexcept {
   return used_coroutines() != nullptr && !used_coroutines()->empty();
+}
+
+bool instance::holds_back() const noexcept { return used_coroutines() != nullptr && used_coroutines()->holds_back(); }
+
+// --- promises ---
+
+void instance::add_promise(std::shared_ptr<work_state> promise) {
+  ensure_activities().promises.emplace(promise.get(), std::move(promise));
+}
+
+void instance::remove_promise(const work_state& promise) {
+  if (activities_) activities_->promises.erase(&promise);
+}
+
+bool instance::has_open_promises() const noexcept { return activities_ && !activities_->promises.empty(); }
+
+std::size_t instance::fail_stalled_promises(const stop_schedule& times) {
+  std::vector<std::shared_ptr<work_state>> stalled;
+  for (const auto& [address, promise] : ensure_activities().promises) {
+    if (promise->has_stalled(times, owner_.now())) stalled.push_back(promise);
+  }
+  const error cause{errc::unavailable, "the actor had to stop before the promise was fulfilled"};
+  const auto try_fail = [&](const auto& promise) { return work_state::try_fail_promise(promise, cause); };
+  return static_cast<std::size_t>(std::ranges::count_if(stalled, try_fail));
 }
 
 // --- timers ---

@@ -9,6 +9,7 @@
 #include "muster/actor/kernel/cancellation.hpp"
 #include "muster/actor/kernel/cell_list.hpp"
 #include "muster/actor/kernel/mailbox.hpp"
+#include "muster/actor/kernel/stop_schedule.hpp"
 #include "muster/actor/kernel/work_context.hpp"
 #include "muster/base/strong.hpp"
 
@@ -22,6 +23,7 @@ using timer_id = strong<struct timer_id_tag, std::uint64_t>;
 namespace muster::actor_kernel {
 
 class coroutine_set;
+class work_state;
 
 /// Owns the object of the user's class, with its timers, watches, children and coroutines. A restart creates a new
 /// object with the next *generation* number. Each timer, watch, child and coroutine records its generation, so a
@@ -39,7 +41,8 @@ class instance {
   [[nodiscard]] void* object() const noexcept { return object_.get(); }
   void set_object(object_ptr made) noexcept { object_ = std::move(made); }
   /// Destroys the coroutines, cancels the timers and watches, and asks the children to stop. If `retired` is set, this
-  /// applies only to the replaced actor object with that generation number. Returns the number of destroyed coroutines.
+  /// applies only to the replaced actor object with that generation number. Returns the number of coroutines and
+  /// callbacks that will not run.
   std::size_t clean_up(std::optional<std::uint64_t> retired = {}) noexcept;
   /// Calls `clean_up`, and then destroys the user's actor object.
   void end() noexcept;
@@ -47,14 +50,15 @@ class instance {
   void retire();
   void end_idle_retired() noexcept;
   /// Increments the generation, which numbers the actor's successive objects. Call it before creating the next object.
-  void next_generation() noexcept { generation_.store(generation() + 1, std::memory_order_relaxed); }
+  void next_generation() noexcept;
   /// The sequence number of the actor's newest object, which grows with each restart. Any thread may call this.
   [[nodiscard]] std::uint64_t generation() const noexcept { return generation_.load(std::memory_order_relaxed); }
   /// True while the actor object with this generation number is alive. Once it is gone, the answers to its asks are
   /// dropped.
   [[nodiscard]] bool has_generation(std::uint64_t wanted) const noexcept;
-  /// Restores the context that was saved with a callback. Returns false if the actor object that saved it no longer
-  /// exists.
+  /// Counts a callback as open work, and returns the context to save with it.
+  [[nodiscard]] work_context expect_callback() noexcept;
+  /// Restores the context from `expect_callback`. Returns false if the actor object that saved it no longer exists.
   [[nodiscard]] bool try_continue(const work_context& origin) noexcept;
 
   // --- the object's timers, watches, children and coroutines ---
@@ -80,6 +84,16 @@ class instance {
   /// null.
   [[nodiscard]] coroutine_set* used_coroutines() const noexcept { return coroutines_.load(std::memory_order_acquire); }
   [[nodiscard]] bool has_open_coroutines() const noexcept;
+  [[nodiscard]] bool has_open_callbacks() const noexcept { return callback_count_ != 0; }
+  /// True if new messages and callbacks must wait for coroutines to end.
+  [[nodiscard]] bool holds_back() const noexcept;
+
+  /// A promise is *open* until the actor has learnt of its outcome.
+  void add_promise(std::shared_ptr<work_state> promise);
+  void remove_promise(const work_state& promise);
+  [[nodiscard]] bool has_open_promises() const noexcept;
+  /// Fails the open promises that have stalled, and returns their number.
+  std::size_t fail_stalled_promises(const stop_schedule& times);
 
  private:
   struct activities;
@@ -95,6 +109,7 @@ class instance {
   cell_list children_;
   actor_kernel::cancellation cancellation_;
   const std::uint32_t coroutines_max_;
+  std::uint32_t callback_count_{0};  // only those of the newest object
 };
 
 }  // namespace muster::actor_kernel

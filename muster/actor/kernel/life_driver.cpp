@@ -9,6 +9,8 @@
 #include "muster/actor/kernel/kernel_state.hpp"
 #include "muster/actor/kernel/signal.hpp"
 #include "muster/actor/kernel/turn_watch.hpp"
+#include "muster/actor/kernel/user_exception.hpp"
+#include "muster/actor/kernel/wait_cycles.hpp"
 
 namespace muster::actor_kernel {
 namespace {
@@ -25,18 +27,21 @@ constexpr message_type stop_operation{"its stop", {}};
   work.request.reset();
 }
 
+/// Returns the time until a stop gives up on stalled work. It waits briefly even after `stall_deadline`, because the
+/// ask that a coroutine awaits may soon fail by itself if its target is stopping too.
+duration time_for_stalled_work(const stop_schedule& times, instant now) {
+  return std::max({times.stall_deadline - now, times.stall_time / 4, duration{std::chrono::milliseconds{1}}});
+}
+
 void schedule_stall_check(cell& actor, const stop_schedule& times) {
   if (!actor.instance().has_open_coroutines()) return;
-  // Wait briefly even if the grace period (`stall_deadline`) is over. The ask that a coroutine awaits may soon fail by
-  // itself, because its target is stopping too.
-  const duration delay = std::max(times.stall_deadline - actor.now(), times.stall_time / 4);
-  actor.instance().set_timer(delay, /*period=*/duration{0}, make_signal(lane::overtakes, [times](cell& checked) {
-                               instance& current = checked.instance();
-                               const bool has_stalled = current.has_open_coroutines() &&
-                                                        current.coroutines().has_stalled(times, checked.now());
-                               has_stalled ? checked.life().handle_order(stop_order::without_waiting)
-                                           : schedule_stall_check(checked, times);
-                             }));
+  const auto check = [times](cell& checked) {
+    instance& current = checked.instance();
+    const bool has_stalled = current.has_open_coroutines() && current.coroutines().has_stalled(times, checked.now());
+    has_stalled ? checked.life().handle_order(stop_order::without_waiting) : schedule_stall_check(checked, times);
+  };
+  actor.instance().set_timer(time_for_stalled_work(times, actor.now()), /*period=*/duration{0},
+                             make_signal(lane::overtakes, check));
 }
 
 }  // namespace
@@ -66,7 +71,10 @@ void life_driver::order_stop(stop_order order) {
   // For an immediate stop, set the flag and also queue a signal, because the flag alone would not wake an idle actor.
   if (order == stop_order::now) must_stop_now_.store(true, std::memory_order_relaxed);
   owner_.instance().cancellation().handle_order(order);
-  const lane taken = order == stop_order::without_waiting ? lane::overtakes : lane::in_order;
+  // A graceful stop lets a restart complete, so that the queued messages are handled. It does not wait for a backoff.
+  const bool follows_restart = order == stop_order::drained && supervisor_.rules().backoff == duration{0};
+  const lane urgent = order == stop_order::without_waiting ? lane::overtakes : lane::in_order;
+  const lane taken = follows_restart ? lane::with_messages : urgent;
   owner_.signal(make_signal(taken, [order](cell& actor) { actor.life().handle_order(order); }));
 }
 
@@ -91,12 +99,43 @@ void life_driver::give_up() {
 void life_driver::handle_order(stop_order order) {
   instance& current = owner_.instance();
   // Pass only an urgent stop on to the children now. In a graceful stop, `clean_up` stops them later, because this
-  // actor's coroutines may still need them.
-  if (order > std::max(cycle_.order, stop_order::drained)) {
+  // actor's coroutines may still need them. The blocking calls of `on_stop` always run.
+  if (order > std::max(cycle_.order, stop_order::overdue) && cycle_.stage != life_stage::finishing) {
     for (cell* const child : current.children()) child->life().order_stop(order);
   }
+  if (has_postponed_messages_) owner_.shared_kernel()->handle_cut_off();  // a stop does not wait for a backoff
+  const bool is_first = cycle_.order == stop_order::none;
   cycle_ = cycle_.after(order);
-  current.has_open_coroutines() ? current.coroutines().finish_first() : apply(life_event::coroutines_end);
+  if (is_first && !cycle_.is_ending() && (has_open_work() || owner_.on_drained_countdown_ != 0)) limit_drain();
+}
+
+// Nothing else ends a callback that always asks again, or a promise whose message never comes.
+void life_driver::limit_drain() {
+  const stop_schedule times = owner_.shared_kernel()->stop_times();
+  const auto give_up_on_stalled = [this, times](cell& actor) {
+    cycle_ = cycle_.after(stop_order::overdue);
+    report_lost_work(actor.instance().fail_stalled_promises(times));
+  };
+  // The timer repeats, because the remaining coroutines may create more promises.
+  owner_.instance().set_timer(time_for_stalled_work(times, owner_.now()),
+                              /*period=*/time_for_stalled_work(times, times.stall_deadline),
+                              make_signal(lane::overtakes, give_up_on_stalled));
+}
+
+bool life_driver::has_open_work() const noexcept {
+  const instance& current = owner_.instance();
+  return current.has_open_coroutines() || (current.has_open_callbacks() && cycle_.order < stop_order::overdue);
+}
+
+bool life_driver::needs_messages() const noexcept {
+  return cycle_.takes_messages() && cycle_.order == stop_order::drained && owner_.instance().has_open_promises();
+}
+
+void life_driver::advance_drain() noexcept {
+  if (cycle_.takes_messages() && !has_open_work() && owner_.on_drained_countdown_ != 0) owner_.notify_drained();
+  if (!has_open_work()) return apply(life_event::work_ends);
+  // A timer that expired before the promise was created may be the one that fulfils it.
+  if (needs_messages()) owner_.inbox_.release(owner_.instance().used_coroutines());
 }
 
 // --- the user's code ---
@@ -115,10 +154,8 @@ inline bool life_driver::is_interrupted(const message_type* operation, Function&
     function();
     if (owner_.instance().used_coroutines() != nullptr) resume_coroutines(operation);
     return false;
-  } catch (const std::exception& exception) {
-    return handle_failure(*operation, exception.what());
   } catch (...) {
-    return handle_failure(*operation, "an exception that is not a std::exception");
+    return handle_failure(*operation, text_of(std::current_exception()));
   }
 }
 
@@ -151,8 +188,8 @@ void life_driver::resume_coroutines(const message_type*& operation) {
 bool life_driver::handle_failure(const message_type& operation, std::string_view cause) {
   instance& current = owner_.instance();
   const bool is_of_retired = cycle_.is_alive() && owner_.work().generation != current.generation();
-  const bool restarts = cycle_.takes_messages() && !is_of_retired && cycle_.order == stop_order::none &&
-                        !(handoff_hooks_ && handoff_hooks_->winds_down()) && supervisor_.may_restart(owner_.now());
+  const bool restarts = cycle_.is_open() && !is_of_retired && !(handoff_hooks_ && handoff_hooks_->winds_down()) &&
+                        supervisor_.may_restart(owner_.now());
   owner_.work().finish_run(request_outcome::exception);
   event line{severity::error, "actor_failed"};
   line.with("actor", owner_.address()).with("type", actor_type_).with("doing", operation.log_name).with("cause", cause);
@@ -161,11 +198,13 @@ bool life_driver::handle_failure(const message_type& operation, std::string_view
   line.with("message", "the actor threw an exception; fix the cause, or catch the exception in the actor");
   owner_.write(line);
   if (is_of_retired || !cycle_.is_alive()) return is_of_retired;
+  // During a shutdown, the work that this failure ends counts as dropped.
+  if (!restarts || has_open_work()) owner_.shared_kernel()->handle_cut_off();
 
   const supervision& rules = supervisor_.rules();
   if (rules.spares_coroutines && cycle_.takes_messages() && current.object() != nullptr &&
       current.has_open_coroutines()) {
-    if (!restarts) cycle_ = cycle_.after(stop_order::drained);
+    if (!restarts) handle_order(stop_order::drained);
     current.retire();
     prepare_next_instance(life_event::retire);
     return true;
@@ -174,6 +213,7 @@ bool life_driver::handle_failure(const message_type& operation, std::string_view
     apply(life_event::fail);
     return false;
   }
+  report_lost_work(current.clean_up());
   current.end();
   prepare_next_instance(rules.backoff > duration{0} ? life_event::back_off : life_event::restart);
   return false;
@@ -182,7 +222,7 @@ bool life_driver::handle_failure(const message_type& operation, std::string_view
 // --- envelopes ---
 
 void life_driver::handle(std::unique_ptr<envelope> item) noexcept {
-  if ((!cycle_.takes_messages() || handoff_hooks_) && try_set_aside(item)) return;
+  if ((!cycle_.is_open() || handoff_hooks_) && try_set_aside(item)) return;
   const message_type* const type = item->type();
   if (type != nullptr) {
     owner_.intake().handle_left(*item);
@@ -193,20 +233,35 @@ void life_driver::handle(std::unique_ptr<envelope> item) noexcept {
 }
 
 bool life_driver::try_set_aside(std::unique_ptr<envelope>& item) noexcept {
-  const bool is_stopping = cycle_.stage == life_stage::stopping;
+  const bool is_stopping = cycle_.stage >= life_stage::stopping;
   auto verdict = handoff_hooks::verdict::hold;
   if (cycle_.is_alive()) {
-    if (item->overtakes(owner_)) return false;
-    if (cycle_.takes_messages()) verdict = handoff_hooks_->judge(owner_, *item);
+    if (item->overtakes(owner_) || (needs_messages() && !item->outlives_instance)) return false;
+    if (cycle_.is_open()) verdict = handoff_hooks_->judge(owner_, *item);
     if (verdict == handoff_hooks::verdict::begin) return false;
   } else if (item->type() == nullptr && (is_stopping || !item->waits_with_messages())) {
     return false;
   }
+  const bool discards = is_stopping ? !may_renew() : cycle_.order != stop_order::none;
+  if (item->type() != nullptr && (discards ? !handoff_hooks_ : try_fail_awaited_ask(*item))) {
+    owner_.intake().handle_left(*item);
+    owner_.intake().reject_leftover(*item);
+    return true;
+  }
   if (cycle_.stage == life_stage::backing_off && item->type() != nullptr) has_postponed_messages_ = true;
   owner_.inbox_.hold(std::move(item));
   if (verdict == handoff_hooks::verdict::release) owner_.inbox_.release(owner_.instance().used_coroutines());
-  if (is_stopping ? !may_renew() : cycle_.order != stop_order::none) discard_held();
+  if (discards && handoff_hooks_) discard_held();  // the hooks must get all messages in order
   return true;
+}
+
+bool life_driver::try_fail_awaited_ask(const envelope& item) noexcept {
+  if (!waits_for_children() || !item.request || item.request->origin) return false;
+  const auto ask = owner_.shared_kernel()->asks().find(item.request->ask);
+  if (!ask || &ask->record() != item.request.get()) return false;  // another actor system may use the same number
+  const auto allowed = check_may_wait(ask->waiter(), &owner_);
+  if (!allowed) ask->refuse_call(allowed.error());
+  return !allowed;
 }
 
 void life_driver::discard_held() noexcept {
@@ -229,12 +284,26 @@ bool life_driver::call_on_drained() noexcept {
 
 life_driver::step life_driver::advance() noexcept {
   if (must_stop_now() || has_lost_lease()) apply(life_event::halt);
+  if (cycle_.order != stop_order::none) advance_drain();
   if (cycle_.stage == life_stage::stop_due) begin_stop();
-  if (!owner_.instance().children().empty()) return step::none;
-  if (cycle_.stage == life_stage::stopping && try_end()) return step::ended;
+  const cell_list& children = owner_.instance().children();
+  if (cycle_.stage == life_stage::stopping && children.empty()) finish();
+  set_waiting_for_children(!cycle_.is_alive() && !children.empty());
+  if (!children.empty()) return step::none;
+  if (cycle_.stage == life_stage::finishing && try_end()) return step::ended;
   if (cycle_.stage != life_stage::starting) return step::none;
   start();
   return step::started;
+}
+
+void life_driver::set_waiting_for_children(bool waits) noexcept {
+  if (waits == waits_for_children()) return;
+  waits_for_children_ = waits;
+  if (!waits) return void(owner_.instance().cancel_timer(wait_cycle_timer_));
+  // Search repeatedly, because a cycle can also be closed by an ask between two other actors.
+  const auto search = [](const cell& actor) { break_wait_cycles(*actor.shared_kernel()); };
+  wait_cycle_timer_ =
+      owner_.instance().set_timer(wait_cycle_interval, wait_cycle_interval, make_signal(lane::overtakes, search));
 }
 
 void life_driver::start() noexcept {
@@ -268,22 +337,30 @@ bool life_driver::try_end_backoff(std::uint64_t timer_number) noexcept {
 }
 
 bool life_driver::try_wind_up() noexcept {
-  if (!handoff_hooks_->winds_down() || cycle_.is_ending() || owner_.instance().has_open_coroutines()) return false;
+  if (!handoff_hooks_->winds_down() || cycle_.is_ending() || has_open_work()) return false;
   apply(life_event::halt);
   return true;
 }
 
 void life_driver::begin_stop() noexcept {
   apply(life_event::begin_stop);
-  if (const std::size_t count = owner_.instance().clean_up()) report_lost_coroutines(count);
+  set_waiting_for_children(false);  // `clean_up` cancels the timer, so `advance` must start it again
+  report_lost_work(owner_.instance().clean_up());
   if (handoff_hooks_) handoff_hooks_->handle_progress(owner_);
   if (backoff_timer_ != timer_key{}) owner_.shared_kernel()->timers().cancel(std::exchange(backoff_timer_, {}));
   if (!may_renew()) discard_held();
 }
 
-void life_driver::report_lost_coroutines(std::size_t count) const noexcept {
-  // Warn only if the stop was forced, and not if the program itself requested it.
-  if (cycle_.order != stop_order::without_waiting && !has_lost_lease()) return;
+void life_driver::report_lost_work(std::size_t count) const noexcept {
+  if (count == 0) return;
+  // A stop that the program itself has made immediate is not forced.
+  const bool is_forced =
+      cycle_.order == stop_order::overdue || cycle_.order == stop_order::without_waiting || has_lost_lease();
+  if (owner_.path().starts_with("/user/") && cycle_.act != last_act::quit) {
+    if (is_forced) owner_.shared_kernel()->handle_cut_off();
+    owner_.shared_kernel()->handle_dropped(count);
+  }
+  if (!is_forced) return;
   const life_driver* root = this;
   while (root->parent_) root = &root->parent_->life();
   // For singletons and entities, only count the destroyed coroutines, because thousands of entities may stop at once.
@@ -293,23 +370,28 @@ void life_driver::report_lost_coroutines(std::size_t count) const noexcept {
                    .with("name", owner_.path())
                    .with("count", count)
                    .with("message",
-                         "the actor had to stop, so its waiting coroutines were cancelled; this is normal for long "
-                         "polls, but otherwise check why the awaited work did not finish"));
+                         "the actor had to stop, so its waiting coroutines, promises or callbacks were cancelled; this "
+                         "is normal for long polls, but otherwise check why the awaited work did not finish"));
 }
 
 bool life_driver::may_renew() const {
   return handoff_hooks_ && !must_stop_now() && !has_lost_lease() && handoff_hooks_->renews(owner_);
 }
 
-bool life_driver::try_end() noexcept {
+void life_driver::finish() noexcept {
   instance& current = owner_.instance();
+  set_waiting_for_children(false);
+  apply(life_event::finish);
   if (current.object() != nullptr && !has_lost_lease()) run_supervised(stop_operation, [&] { owner_.call_on_stop(); });
-  {
-    const turn_watch::scope watched{owner_, stop_operation};
-    current.end();  // destroys the object, and cancels any timers or watches that `on_stop` added
-  }
+  const turn_watch::scope watched{owner_, stop_operation};
+  current.end();  // destroys the object, and cancels any timers or watches that `on_stop` added
+}
+
+bool life_driver::try_end() noexcept {
   if (may_renew() && !owner_.inbox_.try_close(owner_.mailbox_)) {
-    if (cycle_.order != stop_order::none) order_stop(cycle_.order);  // the next instance must stop too
+    // The next instance must stop too, but gets its own time to drain.
+    const stop_order next = cycle_.order == stop_order::overdue ? stop_order::drained : cycle_.order;
+    if (next != stop_order::none) order_stop(next);
     prepare_next_instance(life_event::renew);
     return false;
   }

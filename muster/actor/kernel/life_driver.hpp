@@ -6,6 +6,7 @@
 
 #include "muster/actor/kernel/endpoint.hpp"
 #include "muster/actor/kernel/handoff_hooks.hpp"
+#include "muster/actor/kernel/instance.hpp"
 #include "muster/actor/kernel/lease.hpp"
 #include "muster/actor/kernel/life_cycle.hpp"
 #include "muster/actor/kernel/stop_schedule.hpp"
@@ -17,8 +18,9 @@ namespace muster::actor_kernel {
 /// Starts, restarts and stops an actor: passes events to its `life_cycle` state machine, and carries out the
 /// transitions. All user code runs through this class, because its exceptions are life cycle events.
 ///
-/// An actor stops in these steps: destroy the waiting coroutines, stop the children, call `on_stop`, destroy the
-/// instance, turn queued messages into dead letters, free the name, notify the watchers, notify the parent.
+/// An actor stops in these steps: finish the open work if the stop is graceful, destroy the remaining coroutines, stop
+/// the children, call `on_stop`, destroy the instance, wait for the blocking calls of `on_stop`, turn queued messages
+/// into dead letters, free the name, notify the watchers, notify the parent.
 class life_driver {
  public:
   /// `parent`, `run_lease` and `rules` may be null. `actor_type` is for the log.
@@ -39,6 +41,8 @@ class life_driver {
   [[nodiscard]] bool must_stop_now() const noexcept { return must_stop_now_.load(std::memory_order_relaxed); }
   /// True if messages wait for the instance that starts after a backoff. The mailbox itself is then idle.
   [[nodiscard]] bool has_postponed_messages() const noexcept { return has_postponed_messages_; }
+  /// True if the actor takes no messages until its children have stopped; see wait_cycles.hpp.
+  [[nodiscard]] bool waits_for_children() const noexcept { return waits_for_children_; }
   /// True if the actor may run only while its lease is valid, as do singletons, entities and their children.
   [[nodiscard]] bool is_leased() const noexcept { return lease_ != nullptr; }
   [[nodiscard]] cell* parent() const noexcept { return parent_.get(); }
@@ -57,7 +61,7 @@ class life_driver {
   [[nodiscard]] bool try_end_backoff(std::uint64_t timer_number) noexcept;
 
   /// True if the actor is running normally and has no lease to check, so that the caller can skip `advance`.
-  [[nodiscard]] bool is_steady() const noexcept { return cycle_.takes_messages() && !must_stop_now() && !is_leased(); }
+  [[nodiscard]] bool is_steady() const noexcept { return cycle_.is_open() && !must_stop_now() && !is_leased(); }
   enum class step : std::uint8_t { none, started, ended };
   /// Starts or stops the actor's instance if that is due. If the result is `step::ended`, the actor's cell may have
   /// been destroyed.
@@ -75,10 +79,21 @@ class life_driver {
   void apply(life_event event) noexcept { cycle_ = cycle_.after(event); }
   [[nodiscard]] bool has_lost_lease() const;
   [[nodiscard]] bool may_renew() const;
+  /// True if a graceful stop must still wait for coroutines or callbacks.
+  [[nodiscard]] bool has_open_work() const noexcept;
+  /// True if the actor is draining, but handles messages anyway, because its open work may depend on a promise that
+  /// only a message will fulfil.
+  [[nodiscard]] bool needs_messages() const noexcept;
+  /// Limits the time for which a draining actor waits for callbacks and promises.
+  void limit_drain();
+  void advance_drain() noexcept;
+  void set_waiting_for_children(bool waits) noexcept;
   [[nodiscard]] bool try_wind_up() noexcept;
   /// If the actor cannot take the envelope now, keeps it for later or discards it, and returns true. Returns false if
   /// the caller must deliver it.
   [[nodiscard]] bool try_set_aside(std::unique_ptr<envelope>& item) noexcept;
+  /// If the envelope is a request whose asker the actor waits for, fails its ask and returns true.
+  [[nodiscard]] bool try_fail_awaited_ask(const envelope& item) noexcept;
   void discard_held() noexcept;
 
   /// Calls `function`, and resumes the coroutines that it has woken. If one of them throws, logs the failure and
@@ -100,7 +115,9 @@ class life_driver {
   /// backoff.
   void prepare_next_instance(life_event event) noexcept;
   void begin_stop() noexcept;
-  void report_lost_coroutines(std::size_t count) const noexcept;
+  void finish() noexcept;
+  /// Counts cancelled coroutines, promises and callbacks for the result of a shutdown, and warns if a stop was forced.
+  void report_lost_work(std::size_t count) const noexcept;
   /// Completes the stop. Returns false if a new instance takes over instead; see `handoff_hooks::renews`.
   [[nodiscard]] bool try_end() noexcept;
 
@@ -115,8 +132,10 @@ class life_driver {
   // messages.
   std::atomic<bool> must_stop_now_{false};
   std::atomic<bool> has_postponed_messages_{false};
+  std::atomic<bool> waits_for_children_{false};
   supervisor supervisor_;
   timer_key backoff_timer_{};
+  timer_id wait_cycle_timer_{};
 };
 
 }  // namespace muster::actor_kernel

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <utility>
 
@@ -7,8 +8,12 @@
 
 namespace muster::actor_kernel {
 
-/// Whether an internal signal skips ahead of the messages that are waiting for the actor's coroutines to end.
-enum class lane : bool { in_order, overtakes };
+/// Which waiting messages an internal signal skips.
+enum class lane : std::uint8_t {
+  with_messages,  ///< none
+  in_order,       ///< those that wait for the actor's next instance
+  overtakes,      ///< also those that wait for the actor's coroutines to end
+};
 
 /// Creates a signal (an internal mailbox item) that calls `function(cell&)` in the actor's turn.
 template <typename Function>
@@ -17,6 +22,7 @@ template <typename Function>
    public:
     signal(lane own_lane, Function&& action) noexcept : lane_{own_lane}, function_{std::move(action)} {}
     void deliver(cell& to) override { function_(to); }
+    [[nodiscard]] bool waits_with_messages() const noexcept override { return lane_ == lane::with_messages; }
     [[nodiscard]] bool overtakes(const cell&) const noexcept override { return lane_ == lane::overtakes; }
 
    private:

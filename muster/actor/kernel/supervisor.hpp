@@ -1,6 +1,7 @@
 #pragma once
 
 #include <algorithm>
+#include <cstdint>
 #include <vector>
 
 #include "muster/actor/kernel/timer_key.hpp"
@@ -12,15 +13,19 @@ namespace muster::actor_kernel {
 /// Applies the restart limit and the backoff of an actor's `supervision`. Only the actor's turns use it.
 class supervisor {
  public:
+  static constexpr std::size_t default_limit = 10;
+  static constexpr std::size_t no_limit = SIZE_MAX;
+
   explicit supervisor(const supervision& rules) noexcept : rules_{rules} {}
 
   [[nodiscard]] const supervision& rules() const noexcept { return rules_; }
   /// Records a failure, and returns whether the rules allow another restart.
   [[nodiscard]] bool may_restart(instant now) {
-    if (rules_.on_failure != supervision::action::restart) return false;
+    const std::size_t limit = rules_.restarts_max.value_or(rules_.backoff > duration{0} ? no_limit : default_limit);
+    if (!rules_.restarts() || limit == no_limit) return rules_.restarts();
     std::erase_if(failure_times_, [&](instant failure) { return now - failure >= rules_.window; });
     failure_times_.push_back(now);
-    return failure_times_.size() <= rules_.restarts_max;
+    return failure_times_.size() <= limit;
   }
   /// Returns the delay of the restart after a failure at `now`.
   [[nodiscard]] duration next_backoff(instant now) noexcept {

@@ -72,7 +72,7 @@ class slot_envelope final : public envelope {
 };
 
 /// Calls a function when the actor takes this envelope from its mailbox. The call is skipped if the actor has meanwhile
-/// stopped or restarted. `origin` holds the actor instance and the trace of the code that scheduled the call.
+/// stopped or restarted. `origin` comes from `instance::expect_callback`.
 template <typename Function>
 class call_envelope final : public envelope {
  public:
@@ -80,6 +80,8 @@ class call_envelope final : public envelope {
   void deliver(cell& to) override {
     if (to.instance().try_continue(origin_)) function_();
   }
+  /// A callback is accepted work, so a draining actor runs it. It still waits for coroutines, as a message does.
+  [[nodiscard]] bool overtakes(const cell& to) const noexcept override { return !to.instance().holds_back(); }
 
  private:
   const work_context origin_;
@@ -89,7 +91,7 @@ class call_envelope final : public envelope {
 /// Returns a function that any thread may call with the result of an ask. It calls `on_reply` in a turn of `asker`.
 template <typename Reply, typename OnReply>
 [[nodiscard]] auto answer_in_turn(cell& asker, OnReply on_reply) {
-  return [to = boost::intrusive_ptr<cell>{&asker}, origin = asker.work().for_later(),
+  return [to = boost::intrusive_ptr<cell>{&asker}, origin = asker.instance().expect_callback(),
           on_reply = std::move(on_reply)](result<Reply> answer) mutable {
     auto call = [on_reply = std::move(on_reply), answer = std::move(answer)]() mutable {
       std::invoke(on_reply, std::move(answer));

@@ -4,6 +4,9 @@
 #include <stdexcept>
 #include <utility>
 
+#include "muster/actor/kernel/signal.hpp"
+#include "muster/actor/kernel/user_exception.hpp"
+
 namespace muster::actor_kernel {
 namespace {
 
@@ -52,8 +55,19 @@ waiting_call await_and_call([[maybe_unused]] std::shared_ptr<work_state> work, t
 
 }  // namespace
 
+work_state::~work_state() {
+  if (!exception || is_exception_seen) return;
+  log_ignored(
+      *owner_->shared_kernel(), exception, fmt::format("work of {} that nobody awaited", owner_->path()),
+      "a blocking call or a coroutine threw an exception, which was ignored; co_await it, or catch the exception");
+}
+
 void work_state::handle_done() {
   is_done_ = true;
+  if (is_promise) {
+    owner_->instance().remove_promise(*this);
+    owner_->instance().cancel_timer(timeout_timer_);
+  }
   if (!owner_->instance().has_generation(generation_)) return;
   for (const auto waiter : std::exchange(waiters_, {})) owner_->instance().coroutines().wake(waiter);
   if (then_) std::exchange(then_, {})();
@@ -72,6 +86,25 @@ void work_state::when_fulfilled(task then) {
   if (is_second_call_.exchange(true)) std::exchange(then_, {})();
 }
 
+void work_state::begin_promise(const std::shared_ptr<work_state>& work, duration timeout) {
+  work->is_promise = true;
+  work->asked_at = work->owner_->now();
+  work->owner_->instance().add_promise(work);
+  if (timeout == duration::max()) return;
+  const auto expire = [work, limit = std::chrono::duration_cast<std::chrono::milliseconds>(timeout)](const cell&) {
+    try_fail_promise(work, {errc::timed_out, fmt::format("the promise was not fulfilled within {} ms", limit.count())});
+  };
+  work->timeout_timer_ =
+      work->owner_->instance().set_timer(timeout, /*period=*/duration{0}, make_signal(lane::overtakes, expire));
+}
+
+bool work_state::try_fail_promise(std::shared_ptr<work_state> work, const error& cause) {
+  if (!work->try_claim_promise()) return false;
+  work->set_error(cause);
+  handle_fulfilled(std::move(work));
+  return true;
+}
+
 void work_state::handle_fulfilled(std::shared_ptr<work_state> work) {
   const boost::intrusive_ptr<cell> owner = work->owner_;
   if (work->is_second_call_.exchange(true)) std::exchange(work->then_, {})();
@@ -88,14 +121,16 @@ void work_state::when_done(std::shared_ptr<work_state> work, task then) {
   }
 }
 
-void work_state::check_readable() const {
+void work_state::check_readable() {
   if (!was_awaited_) throw std::logic_error{"an awaitable has no outcome yet: co_await it first"};
   if (is_taken) {
     throw std::logic_error{
         "the outcome of this awaitable was already moved out; to read it more than once, co_await it as a variable, "
         "and do not return it from a handler"};
   }
-  if (exception) std::rethrow_exception(exception);
+  if (!exception) return;
+  is_exception_seen = true;
+  std::rethrow_exception(exception);
 }
 
 std::unique_ptr<envelope> done_signal(std::shared_ptr<work_state> state) {

@@ -20,6 +20,8 @@ namespace muster::actor_kernel {
 class work_state {
  public:
   explicit work_state(cell& owner) noexcept : owner_{&owner}, generation_{owner.work().generation} {}
+  /// Logs the work's exception, unless a coroutine or an asker has received it.
+  virtual ~work_state();
 
   [[nodiscard]] cell& owner() const noexcept { return *owner_; }
   /// True if `candidate` is the actor that started the work, and its running code belongs to the same instance.
@@ -47,14 +49,21 @@ class work_state {
   /// Like `when_done`, for a promise. `then` takes the outcome, on the thread that fulfils the promise. So it does not
   /// delay the owner's messages, and runs even if the owner has stopped.
   void when_fulfilled(task then);
-  /// Call it once a promise has written its outcome, on any thread.
+  /// Makes `work` the state of a new promise, which fails with `timed_out` after `timeout`.
+  static void begin_promise(const std::shared_ptr<work_state>& work, duration timeout);
+  /// Returns true for the first caller, who must then write the promise's outcome and call `handle_fulfilled`. Any
+  /// thread may call these functions.
+  [[nodiscard]] bool try_claim_promise() noexcept { return !is_fulfilled_.exchange(true); }
+  [[nodiscard]] bool is_fulfilled() const noexcept { return is_fulfilled_; }
   static void handle_fulfilled(std::shared_ptr<work_state> work);
+  /// Fails a promise and returns true, unless it already has an outcome.
+  static bool try_fail_promise(std::shared_ptr<work_state> work, const error& cause);
   /// Marks the work as done, and wakes the coroutines that await it, unless a stop or restart has destroyed them.
   void handle_done();
   void handle_awaited() noexcept { was_awaited_ = true; }
   /// Throws the work's exception, if any. Also throws if the work was never awaited, even if it is done, so that a
   /// forgotten `co_await` fails regardless of timing.
-  void check_readable() const;
+  void check_readable();
 
   std::exception_ptr exception;
   instant sleeps_until{instant::min()};
@@ -62,14 +71,18 @@ class work_state {
   bool is_coroutine{false};
   bool is_promise{false};
   bool is_taken{false};
+  bool is_exception_seen{false};
 
  private:
   void claim_outcome();
+  virtual void set_error(const error& cause) = 0;
 
   const boost::intrusive_ptr<cell> owner_;
   const std::uint64_t generation_;
   std::vector<coroutine_set::position, short_lived_allocator<coroutine_set::position>> waiters_;
   task then_;
+  timer_id timeout_timer_{};
+  std::atomic<bool> is_fulfilled_{false};
   std::atomic<bool> is_second_call_{false};  // of `when_fulfilled` and `handle_fulfilled`, the second calls `then_`
   bool has_successor_{false};
   bool is_done_{false};
@@ -77,7 +90,7 @@ class work_state {
 };
 
 template <typename T>
-struct typed_work_state : work_state {
+struct typed_work_state final : work_state {
   using work_state::work_state;
 
   /// Moves the outcome out. Afterwards `check_readable` throws, so no copy of the `awaitable` reads a moved-from value.
@@ -87,6 +100,9 @@ struct typed_work_state : work_state {
   }
 
   std::optional<result<T>> outcome;
+
+ private:
+  void set_error(const error& cause) override { outcome.emplace(std::unexpect, cause); }
 };
 
 /// Returns a mailbox item that calls `handle_done` in a turn of the actor that started the work.
