@@ -41,6 +41,10 @@ struct lease_news {
 
   std::set<actor_node> dead{};  ///< the unreachable members at whose addresses no process listens
   bool holds_readiness{false};  ///< the program is still starting, so a signal may kill it without a graceful stop
+  /// The former members that have left, or whose exit has been proven, since the previous news.
+  std::set<actor_node> exited{};
+  /// How long a host may rely on another host's vote. 0 if `keep_majority` or an arbiter decides instead of the hosts.
+  duration host_lease_time{0};
 
   // The remaining fields are empty without an arbiter.
   /// The nodes that may be running the work, even if they are in `silenced` or are not members.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "muster/actor/kernel/kernel_state.hpp"
+#include "muster/actor/kernel/rejection.hpp"
 
 namespace muster::placement {
 namespace {
@@ -39,8 +40,9 @@ bool dispatcher::state::is_direct(const key_endpoint& to) const {
 }
 
 bool dispatcher::state::is_unroutable(const key_endpoint& to) const {
-  return refuses == refusal::unroutable && !table.local()[to.slot()] && table.remote_owner(to.slot()) == nullptr &&
-         !table.holder_of(to.hashed_key()) && !table.is_leaving(to.hashed_key());
+  return (refuses == refusal::unroutable || !outage.empty()) && !table.local()[to.slot()] &&
+         table.remote_owner(to.slot()) == nullptr && !table.holder_of(to.hashed_key()) &&
+         !table.is_leaving(to.hashed_key());
 }
 
 // --- reads ---
@@ -171,7 +173,12 @@ tell_outcome dispatcher::send(key_endpoint& to, erased_message_ptr& item) {
 
 tell_outcome dispatcher::send_or_queue(state& locked, key_endpoint& to, erased_message_ptr& item, bytes& encoded,
                                        message_queue& finished) const {
-  if (locked.is_closed || (has_waiting_sender(*item) && locked.is_unroutable(to))) return tell_outcome::stopped;
+  const bool is_unroutable = has_waiting_sender(*item) && locked.is_unroutable(to);
+  if (locked.is_closed || (is_unroutable && locked.refuses == refusal::unroutable)) return tell_outcome::stopped;
+  if (is_unroutable && item->request) {
+    finished.emplace_back(&to, std::move(item)).failure = dead_letter_reason::unreachable;
+    return tell_outcome::accepted;
+  }
   const auto host = locked.table.holder_of(to.hashed_key());
   const bool is_local = locked.table.local()[to.slot()];
   if (host && host->node != nullptr && item->sender() != nullptr && *item->sender() == *host->node) {
@@ -318,7 +325,11 @@ void dispatcher::flush_queue(state& locked, message_queue& queue, message_queue&
   if (!locked.is_unroutable(to)) return;
   for (auto next = queue.begin(); next != queue.end();) {
     const auto entry = next++;
-    if (has_waiting_sender(*entry->item)) finish(locked, queue, entry, tell_outcome::stopped, finished);
+    if (locked.refuses == refusal::unroutable && has_waiting_sender(*entry->item)) {
+      finish(locked, queue, entry, tell_outcome::stopped, finished);
+    } else if (entry->item->request) {
+      finish(locked, queue, entry, tell_outcome::unreachable, finished);
+    }
   }
 }
 
@@ -356,7 +367,16 @@ void dispatcher::reject_refused(const message_queue& finished) const {
   for (const waiting_message& entry : finished) {
     if (entry.failure == dead_letter_reason::expired) setup_.record_refusal(request_outcome::expired);
     if (!entry.failure) continue;
-    entry.to->reject(*entry.item, *entry.failure);
+    const bool lacks_host = entry.failure == dead_letter_reason::unreachable && entry.item->request;
+    const std::string outage = lacks_host ? state_.with([](const state& locked) { return locked.outage; }) : "";
+    if (outage.empty()) {
+      entry.to->reject(*entry.item, *entry.failure);
+    } else {
+      setup_.kernel->dead_letter_sink().publish(actor_kernel::refs::any(entry.to.get()), *entry.item->type(),
+                                                *entry.failure);
+      fail_request(*setup_.kernel, *entry.item->request, {errc::unavailable, outage},
+                   actor_kernel::delivery_status::not_delivered);
+    }
     if (entry.item->is_from_guest() && !entry.item->request) entry.item->report_undelivered();
   }
 }
@@ -417,6 +437,10 @@ void dispatcher::set_routes(routes current) {
 
 void dispatcher::set_refusal(refusal wanted) {
   state_.with([&](state& locked) { locked.refuses = wanted; });
+}
+
+void dispatcher::set_outage(std::string cause) {
+  state_.with([&](state& locked) { locked.outage = std::move(cause); });
 }
 
 slot_set dispatcher::vacate(const slot_set& slots) {

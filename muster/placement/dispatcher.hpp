@@ -104,6 +104,9 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   void set_lease(std::shared_ptr<const actor_kernel::lease> lease);
   void set_routes(routes current);
   void set_refusal(refusal wanted);
+  /// Sets why no host runs the actors that have no route. Requests for those actors then fail with this text instead of
+  /// waiting. An empty text ends the outage.
+  void set_outage(std::string cause);
   /// Asks the actors of `slots` to stop, and returns those of `slots` that have no actor left.
   [[nodiscard]] slot_set vacate(const slot_set& slots);
   /// Rebuilds and returns the list of *kept keys*, whose actors stay on this node to finish their work while their
@@ -168,12 +171,14 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
     std::uint64_t slots_lost{0};
     std::optional<slot_set> told_slots;  ///< the next result of `take_told_slots`; unset before its first call
     refusal refuses{refusal::none};
+    std::string outage;  ///< see `set_outage`
     bool throttles_guests{true};
     bool is_closed{false};
 
     /// True if new messages for the key go straight to its actor on this node.
     [[nodiscard]] bool is_direct(const key_endpoint& to) const;
-    /// True if requests for the key are refused because no actor will take them before this node has left.
+    /// True if requests for the key are refused, because no actor will take them before this node has left, or because
+    /// of an outage.
     [[nodiscard]] bool is_unroutable(const key_endpoint& to) const;
     /// True if only backpressure from the owning node can delay a guest's message for the key.
     [[nodiscard]] bool is_throttled(const key_endpoint& to) const;

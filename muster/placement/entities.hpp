@@ -14,8 +14,8 @@
 namespace muster {
 
 /// Runs one actor, an *entity*, for each key, on some node of the cluster. An entity starts at its first message and
-/// stops when it is idle. With the cluster option `keep_majority`, a key never has two actors at the same time. Without
-/// it, each side of a partition may run its own actor for the key.
+/// stops when it is idle. In a partition, entities run only on the side with a majority of the nodes that have called
+/// `host`, unless the cluster option `keep_majority` or an arbiter decides instead.
 ///
 ///     const muster::entities<cart_message> carts{node, "cart"};   // on each node that uses or runs carts
 ///     carts.host<cart>(database);                                 // on each node that runs carts

@@ -78,6 +78,7 @@ void guest_region::handle(context& /*self*/, proxy_status& received) {
   status_.dead = std::move(received.dead);
   fail_stranded_asks();  // Do this before `hosts` is updated, because the asks went to the previous hosts.
   status_.hosts = std::move(received.hosts);
+  dispatcher_->set_outage(std::move(received.outage));
 }
 
 void guest_region::handle(context& self, guest_retry) {
@@ -109,6 +110,7 @@ void guest_region::drop_proxy(context& self) {
   self.unwatch(std::exchange(proxy_, {}));
   proxy_dropped_at_ = self.now();
   dispatcher_->set_routes({});
+  dispatcher_->set_outage({});
   const slot_set told = dispatcher_->take_told_slots();
   is_attached_ = false;
   // Skip the request to detach if this guest is leaving, and has no unconfirmed tells or waiting messages. The proxy

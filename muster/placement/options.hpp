@@ -39,6 +39,11 @@ struct placement_options {
 
   /// The mailbox, supervision, thread and load shedding options of each actor. `actors.name` is ignored.
   spawn_options actors{};
+
+  /// If true on any host, each side of a partition runs its own instance of the singleton or of an entity. By default,
+  /// only the side with a majority of the hosts runs one. With the cluster option `keep_majority` or with an arbiter,
+  /// this option has no effect.
+  bool allows_split_brain{false};
 };
 
 namespace placement {

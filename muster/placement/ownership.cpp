@@ -79,6 +79,11 @@ void ownership::handle_retry() {
   for (auto& [node, other] : peers_) other.needs_status = other.needs_status || !other.has_confirmed(version_);
 }
 
+void ownership::handle_heartbeat() {
+  for (auto& [node, other] : peers_)
+    other.needs_status |= other.announced.ballot && other.announced.ballot->is_candidate;
+}
+
 std::uint64_t ownership::renew_status() {
   ++version_;
   handle_retry();
@@ -107,7 +112,7 @@ bool ownership::has_enough_members() const noexcept {
 }
 
 bool ownership::is_host() const {
-  if (offer_ == offer::none || !is_admitted_) return false;
+  if (offer_ == offer::none || permit_ == permit::none || !is_admitted_) return false;
   return offer_ == offer::always || announced_.is_host || (!has_other_hosts() && !has_claiming_peers());
 }
 
@@ -143,7 +148,7 @@ void ownership::claim_slots(const slot_set& desired, const slot_set& contested) 
   const slot_set to_claim = desired & ~(open_ | closing_ | stopping_ | (kept_slots_ & ~yielded_));
   if ((to_claim & ~claiming_).any()) claim_version_ = version_ + 1;
   claiming_ = to_claim;
-  if (is_confirmed_by_all(claim_version_)) {
+  if (permit_ == permit::open && is_confirmed_by_all(claim_version_)) {
     open_ |= claiming_ & ~contested;
     claiming_ &= contested;
   }
@@ -191,8 +196,8 @@ void ownership::advance_slots() {
 
 void ownership::announce() {
   const slot_set wholly_claimed = claiming_ | open_ | closing_ | stopping_;
-  announcement current{is_host(), members_hash_, wholly_claimed | kept_slots_,    open_, yielded_ & ~wholly_claimed,
-                       kept_,     needs_actors_, /*takes_backlogs=*/was_admitted_};
+  announcement current{is_host(), members_hash_, wholly_claimed | kept_slots_,     open_,  yielded_ & ~wholly_claimed,
+                       kept_,     needs_actors_, /*takes_backlogs=*/was_admitted_, ballot_};
   if (current == announced_ && std::max({claim_version_, close_version_, kept_version_}) <= version_) return;
   announced_ = std::move(current);
   (void)renew_status();

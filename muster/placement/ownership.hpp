@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
@@ -37,6 +38,13 @@ class ownership {
     always,
   };
 
+  /// What the majority of the hosts (host_majority.hpp) allows this node to do.
+  enum class permit : std::uint8_t {
+    none,
+    keep,  ///< be a host and keep its open slots, but open no others, because a lost host may still own them
+    open,
+  };
+
   /// `kind` says whether the region manages a singleton or entities.
   explicit ownership(layout kind) noexcept : kind_{kind} {}
 
@@ -56,6 +64,9 @@ class ownership {
   /// Call it when this node's lease, its right to run actors, ends or is replaced. The node loses all its slots.
   void handle_lease(bool has_new_lease);
   void set_offer(offer wanted) noexcept { offer_ = wanted; }
+  void set_permit(permit given) noexcept { permit_ = given; }
+  /// Sets the ballot that this node's statuses carry.
+  void set_ballot(std::optional<host_ballot> ballot) noexcept { ballot_ = std::move(ballot); }
   /// Sets whether this leaving node keeps each slot's actors running until a peer has claimed the slot.
   void set_awaits_successor(bool awaits_successor) noexcept { awaits_successor_ = awaits_successor; }
   /// Sets whether this leaving node claims all unclaimed slots when no host is left.
@@ -71,6 +82,8 @@ class ownership {
   void handle_kept(kept_keys keys);
   /// Makes the next `poll_effects` send this node's `status` to the peers that have not confirmed it.
   void handle_retry();
+  /// Makes the next `poll_effects` send this node's `status` to the candidates for the agreed hosts.
+  void handle_heartbeat();
   /// Increments the status version and returns it. A peer that confirms this version has received all earlier messages
   /// from this node.
   [[nodiscard]] std::uint64_t renew_status();
@@ -151,6 +164,8 @@ class ownership {
   std::uint64_t members_hash_{0};
   bool has_lease_{false};
   offer offer_{offer::none};
+  permit permit_{permit::open};
+  std::optional<host_ballot> ballot_;
   bool awaits_successor_{false};
   bool stands_in_{false};
   bool needs_actors_{false};

@@ -75,6 +75,23 @@ TEST(a_status, of_a_host_that_takes_backlogs_has_the_golden_bytes) {
   EXPECT_EQ(message::testing::decode_message<status>(content), sample);
 }
 
+TEST(a_status, with_a_ballot_has_the_golden_bytes) {
+  const host_ballot ballot{.is_candidate = true,
+                           .lease_time = std::chrono::seconds{5},
+                           .first_incarnation = node_incarnation{1},
+                           .sets = {{6, {five_nodes[0], five_nodes[1]}}, {7, {five_nodes[0]}}},
+                           .gone = {five_nodes[1]}};
+  const status sample{.from = five_nodes[0],
+                      .version = 2,
+                      .confirmed = 3,
+                      .announced = {.members_hash = 4, .ballot = ballot},
+                      .sent_at = instant{duration{8}},
+                      .echo = instant{duration{9}}};
+  const bytes content = tests::golden("placement-4").at("status");
+  EXPECT_EQ(tests::as_hex(message::testing::encode_message(sample)), tests::as_hex(content));
+  EXPECT_EQ(message::testing::decode_message<status>(content), sample);
+}
+
 /// Node A wants to run the singleton, and needs node B to confirm that claim. B claims nothing itself.
 class a_claim : public ::testing::Test {
  protected:

@@ -24,6 +24,7 @@ class proxy {
   void handle_request(const proxy_request& request);
   void handle_guest_gone(const actor_node& guest) { guests_.erase(guest); }
   void handle_news(const cluster::lease_news& update);
+  void set_outage(std::string cause) noexcept { status_.outage = std::move(cause); }
   void handle_lost_tell(std::size_t slot) { newly_lossy_.set(slot); }
 
   /// Starts confirming the delivery for the `released` guests, which are detaching and have no message left on this

@@ -44,11 +44,17 @@ void codec<placement::proxy_status>::write(const placement::proxy_status& value,
   write_nodes(value.reachable, into);
   write_nodes(value.dead, into);
   placement::write_slots(value.lossy, into);
+  if (!value.outage.empty()) into.string(value.outage);
 }
 
 placement::proxy_status codec<placement::proxy_status>::read(message::reader& from) {
-  return {read_node(from),  from.boolean(),   read_nodes(from),
-          read_nodes(from), read_nodes(from), placement::read_slots(from)};
+  return {read_node(from),
+          from.boolean(),
+          read_nodes(from),
+          read_nodes(from),
+          read_nodes(from),
+          placement::read_slots(from),
+          std::string{from.at_end() ? "" : from.string()}};
 }
 
 }  // namespace muster

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <set>
+#include <string>
 #include <string_view>
 
 #include "muster/actor/remote_ref.hpp"
@@ -33,7 +34,8 @@ struct proxy_status {
   std::set<actor_node> hosts{};
   std::set<actor_node> reachable{};
   std::set<actor_node> dead{};
-  slot_set lossy{};  ///< slots for which the proxy has lost a tell, from any sender, since the guest attached
+  slot_set lossy{};      ///< slots for which the proxy has lost a tell, from any sender, since the guest attached
+  std::string outage{};  ///< why the proxy reaches no majority of the hosts; empty if it does
 
   friend bool operator==(const proxy_status&, const proxy_status&) = default;
 };

@@ -60,7 +60,10 @@ std::string obstacle_of_node(const cluster::lease_news& update, std::size_t reac
 }  // namespace
 
 region_actor::region_actor(std::shared_ptr<dispatcher> region_dispatcher)
-    : dispatcher_{std::move(region_dispatcher)}, setup_{dispatcher_->setup()}, core_{setup_.kind} {
+    : dispatcher_{std::move(region_dispatcher)},
+      setup_{dispatcher_->setup()},
+      core_{setup_.kind},
+      majority_{setup_.options.allows_split_brain} {
   message::make_decodable<status>();
   message::make_decodable<proxy_request>();
 }
@@ -84,12 +87,14 @@ void region_actor::handle(context& self, cluster::lease_news& update) {
   if (!members_ || is_gathering()) handover_.hosts_until = self.now() + membership::seed_wait::length + retry_interval;
   members_ = update.members;
   offer_ = update.holds_readiness ? ownership::offer::if_alone : ownership::offer::always;
-  // `silenced` are the unreachable members whose actors this node may take over.
-  core_.handle_members(*update.members, update.silenced, update.possible_owners);
+  majority_.handle_news(update, self.now());
+  silenced_ = std::move(update.silenced);
+  possible_owners_ = std::move(update.possible_owners);
+  update_peers();
   if (update.lease != lease_) {
     lease_ = std::move(update.lease);
     core_.handle_lease(lease_ != nullptr);
-    dispatcher_->set_lease(lease_);
+    dispatcher_->set_lease(actors_lease_ = nullptr);
   }
   // Limit the list of kept keys (whose actors are still finishing here) to a quarter of the maximum message size.
   kept_count_max_ = update.message_bytes_max / 4 / kept_key::encoded_bytes;
@@ -104,6 +109,17 @@ void region_actor::handle(context& self, cluster::lease_news& update) {
   // Once the node has left, reset `departure_`, because the actor system may join a cluster again.
   if (update.members->phase == cluster::phase::ended) departure_ = departure::none;
   dispatcher_->set_throttles_guests(departure_ == departure::none);
+}
+
+void region_actor::update_peers() {
+  std::set<actor_node> without_lease = silenced_;
+  without_lease.insert_range(excluded_);
+  core_.handle_members(*members_, without_lease, possible_owners_);
+}
+
+void region_actor::handle(context& self, const status& received) {
+  core_.handle_status(received);
+  majority_.handle_status(received, self.now());
 }
 
 void region_actor::handle(context& self, const proxy_request& request) {
@@ -210,7 +226,6 @@ void region_actor::handle(context& self, host_request& request) {
   has_factory_ = true;
   on_singleton_start_ = std::move(request.on_singleton_start);
   dispatcher_->host(std::move(request.factory), self.self());
-  dispatcher_->set_lease(lease_);
   if (setup_.kind == layout::entities) {
     self.every(std::max(setup_.options.idle_timeout / local_actors::sweeps_per_timeout, sweep_interval_min),
                region_timer::idle_sweep);
@@ -238,6 +253,7 @@ void region_actor::handle(context& self, region_timer timer) {
   switch (timer) {
     case region_timer::retry:
       core_.handle_retry();
+      if (majority_.take_heartbeat(self.now())) core_.handle_heartbeat();
       warn_of_obstacle(self);
       warn_of_destroyed_coroutines(self);
       return warn_if_stalled(self);
@@ -282,8 +298,9 @@ void region_actor::on_drained(context& self) {
   const bool wants_to_host = has_factory_ && !is_leaving() && has_quorum_ && !hosting_paused_until_;
   core_.set_offer(wants_to_host ? offer_ : ownership::offer::none);
   advance_departure(self);
-  while (apply(self, core_.poll_effects()) || serve_guests(self)) {
-  }
+  do {
+    apply_majority(self.now());
+  } while (apply(self, core_.poll_effects()) || serve_guests(self) || should_become_candidate());
   if (leave_guard_ && is_leaving() && !proxy_.awaits_confirmation() && has_handed_over(self.now())) {
     leave_guard_.reset();
   }
@@ -294,6 +311,32 @@ void region_actor::on_stop(context& self) {
   dispatcher_->close();
 }
 
+void region_actor::apply_majority(instant now) {
+  if (should_become_candidate()) majority_.handle_admitted();
+  majority_.advance(now);
+  if (auto excluded = majority_.excluded(); std::exchange(excluded_, excluded) != excluded) update_peers();
+  set_actors_lease(majority_.lease_expiry(), now);
+  using enum ownership::permit;
+  core_.set_permit(!actors_lease_ ? none : majority_.has_lost_hosts() ? keep : open);
+  core_.set_ballot(majority_.ballot());
+  obstacle_.outage = majority_.outage(setup_.name, now);
+  dispatcher_->set_outage(obstacle_.outage);
+  proxy_.set_outage(obstacle_.outage);
+}
+
+void region_actor::set_actors_lease(instant expiry, instant now) {
+  const actor_executor& clock = setup_.kernel->executor();
+  // Never renew an expired lease, because other hosts may have taken over. The node must claim its slots again.
+  if (actors_lease_ && (expiry <= now || actors_lease_->has_expired(clock))) {
+    std::exchange(actors_lease_, nullptr)->set_expiry(instant::min());
+    core_.handle_lease(/*has_new_lease=*/true);
+    dispatcher_->set_lease(nullptr);
+  }
+  if (expiry <= now || !lease_ || lease_->has_expired(clock)) return;
+  if (!actors_lease_) dispatcher_->set_lease(actors_lease_ = std::make_shared<actor_kernel::lease>(lease_));
+  actors_lease_->set_expiry(expiry);
+}
+
 bool region_actor::apply(context& self, ownership::effects effects) {
   if (effects.current.local.none()) has_just_started_singleton_ = false;
   dispatcher_->set_routes(std::move(effects.current));
@@ -301,6 +344,7 @@ bool region_actor::apply(context& self, ownership::effects effects) {
   dispatcher_->flush();
   const slot_set stopped_slots = dispatcher_->vacate(effects.stopping);
   for (auto& [node, own_status] : effects.statuses) {
+    majority_.stamp(own_status, node, self.now());
     // A failed send can be ignored, because the status is repeated.
     (void)message::remote_ref_of<status>(setup_.kernel, {node, setup_.path, any_incarnation})
         .try_tell(std::move(own_status));
@@ -372,11 +416,15 @@ void region_actor::warn_if_stalled(context& self) {
 
 std::string region_actor::obstacle() const {
   if (is_leaving()) return {};
+  if (!obstacle_.outage.empty()) return obstacle_.outage;
   if (!has_factory_) {
     if (dispatcher_->waiting_count() == 0 || core_.has_other_hosts()) return {};
     return "messages wait, but no reachable member can run the actors; check that a running node has called host()";
   }
-  if (!obstacle_.of_node.empty() || core_.is_admitted()) return obstacle_.of_node;
+  if (!obstacle_.of_node.empty() || (core_.is_admitted() && actors_lease_)) return obstacle_.of_node;
+  if (core_.is_admitted()) {
+    return "this node waits for the other hosts to accept it; if this persists, check the network between all hosts";
+  }
   if (const auto awaited = core_.awaited_peers(); !awaited.empty()) {
     return fmt::format(
         "this node has no answer from {} yet, which may still run the actors; if this persists, check the network to "

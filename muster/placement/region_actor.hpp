@@ -2,11 +2,13 @@
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <variant>
 
 #include "muster/cluster/lease_holder.hpp"
 #include "muster/placement/dispatcher.hpp"
+#include "muster/placement/host_majority.hpp"
 #include "muster/placement/ownership.hpp"
 #include "muster/placement/proxy.hpp"
 #include "muster/placement/region.hpp"
@@ -56,7 +58,7 @@ class region_actor final : public actor<region_message> {
   void handle(context&, const cluster::lease_holder_lost_tell& lost) {
     proxy_.handle_lost_tell(slot_of(setup_.kind, lost.key));
   }
-  void handle(context&, const status& received) { core_.handle_status(received); }
+  void handle(context& self, const status& received);
   void handle(context& self, host_request& request);
   void handle(context& self, const actor_ended& notice);
   void handle(context& self, region_timer timer);
@@ -64,6 +66,14 @@ class region_actor final : public actor<region_message> {
   void handle(context& self, const proxy_request& request);
 
   void update_host_conditions(context& self, const cluster::lease_news& update);
+  /// Advances the agreement on the hosts, and passes its results on to `core_` and to `actors_lease_`.
+  void apply_majority(instant now);
+  /// Begins, extends or ends the lease of this region's actors.
+  void set_actors_lease(instant expiry, instant now);
+  void update_peers();
+  [[nodiscard]] bool should_become_candidate() const noexcept {
+    return has_factory_ && core_.is_admitted() && !majority_.is_candidate();
+  }
   /// Carries out the effects. Returns true if that gave `core_` new input; then call `core_.poll_effects` again.
   bool apply(context& self, ownership::effects effects);
   /// Forwards the messages of detaching guests, and sends the guests their `proxy_status`. Returns true if that gave
@@ -106,6 +116,7 @@ class region_actor final : public actor<region_message> {
 
   struct obstacle_report {
     std::string of_node;  ///< why the cluster node's state prevents hosting; empty if it does not
+    std::string outage;   ///< why this side of a partition has no majority of the hosts; empty if it has
     std::string last_logged;
     duration lasted{0};
   };
@@ -113,9 +124,15 @@ class region_actor final : public actor<region_message> {
   const std::shared_ptr<dispatcher> dispatcher_;
   const region_setup& setup_;
   ownership core_;
+  host_majority majority_;
+  std::set<actor_node> silenced_;         // from the last `lease_news`
+  std::set<actor_node> possible_owners_;  // likewise
+  std::set<actor_node> excluded_;         // the last result of `majority_.excluded`
   stranded_asks stranded_;
   proxy proxy_;
   std::shared_ptr<const actor_kernel::lease> lease_;  // this node's time-limited permission to run the actors, or null
+  // The lease that the actors check, or null. It ends with `lease_`, or earlier without a majority of the hosts.
+  std::shared_ptr<actor_kernel::lease> actors_lease_;
   std::function<void(const any_ref&)> on_singleton_start_;
   std::function<void()> request_lease_;  // requests a lease from the arbiter; null while too few members are reachable
   duration stalled_for_{0};

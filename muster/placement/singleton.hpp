@@ -10,8 +10,8 @@
 
 namespace muster::cluster {
 
-/// Runs one actor in the whole cluster, on the oldest node that has called `host`. With the cluster option
-/// `keep_majority` there are never two such actors at the same time. Without it, each side of a partition runs one. The
+/// Runs one actor in the whole cluster, on the oldest node that has called `host`. In a partition, it runs only on the
+/// side with a majority of these nodes, unless the option `keep_majority` or an arbiter decides instead. The
 /// running actor is registered with the receptionist under the singleton's service key.
 ///
 ///     // On each node that uses or runs the actor:

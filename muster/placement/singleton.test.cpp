@@ -63,7 +63,8 @@ TEST_F(a_singleton, stops_in_the_minority_before_the_majority_starts_it) {
   EXPECT_EQ(singleton_history_.orderly_stops, 0U) << "on_stop could overwrite the successor's data";
 }
 
-TEST_F(a_singleton, runs_on_both_sides_without_keep_majority_until_the_partition_heals) {
+TEST_F(a_singleton, that_allows_a_split_brain_runs_on_both_sides_until_the_partition_heals) {
+  options_.allows_split_brain = true;
   start_hosts({"A", "B", "C"});
   nodes_.split({"A"});
   ASSERT_TRUE(nodes_.run_until([&] { return singleton_history_.running_on == names{"A", "B"}; }, seconds{10}));

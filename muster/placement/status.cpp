@@ -52,11 +52,16 @@ void codec<placement::status>::write(const placement::status& value, message::wr
   into.u64(value.announced.members_hash);
   placement::write_slots(value.announced.claimed, into);
   placement::write_slots(value.announced.open, into);
-  if (value.announced.kept.empty() && !value.announced.needs_actors && !value.announced.takes_backlogs) return;
+  const bool has_later_fields = value.announced.takes_backlogs || value.announced.ballot;
+  if (value.announced.kept.empty() && !value.announced.needs_actors && !has_later_fields) return;
   placement::write_slots(value.announced.yielded, into);
   write_kept(value.announced.kept, into);
   into.boolean(value.announced.needs_actors);
-  if (value.announced.takes_backlogs) into.boolean(true);
+  if (has_later_fields) into.boolean(value.announced.takes_backlogs);
+  if (!value.announced.ballot) return;
+  message::write(into, *value.announced.ballot);
+  message::write(into, value.sent_at.time_since_epoch());
+  message::write(into, value.echo.time_since_epoch());
 }
 
 placement::status codec<placement::status>::read(message::reader& from) {
@@ -75,6 +80,11 @@ placement::status codec<placement::status>::read(message::reader& from) {
   value.announced.kept = read_kept(from);
   value.announced.needs_actors = from.boolean();
   value.announced.takes_backlogs = !from.at_end() && from.boolean();
+  if (from.at_end()) return value;
+  value.announced.ballot = message::read<placement::host_ballot>(from);
+  if (value.announced.ballot->sets.empty()) from.set_failed("a ballot has no agreed set");
+  value.sent_at = instant{message::read<duration>(from)};
+  value.echo = instant{message::read<duration>(from)};
   return value;
 }
 

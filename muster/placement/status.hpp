@@ -1,13 +1,39 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
+#include <optional>
+#include <set>
 #include <string_view>
+#include <vector>
 
 #include "muster/actor/remote_ref.hpp"
+#include "muster/base/instant.hpp"
 #include "muster/message/codec.hpp"
 #include "muster/placement/kept_keys.hpp"
 
 namespace muster::placement {
+
+/// Hosts that have agreed to form the majority among themselves, or a proposal for that.
+struct host_set {
+  std::uint64_t number{0};  ///< a later set has a higher number; 0 before the first agreement
+  std::set<actor_node> hosts{};
+
+  friend bool operator==(const host_set&, const host_set&) = default;
+};
+
+/// A node's part in the agreement on the hosts (host_majority.hpp).
+struct host_ballot {
+  bool is_candidate{false};                                       ///< the node wants to be one of the agreed hosts
+  std::chrono::duration<std::int32_t, std::milli> lease_time{0};  ///< how long the node relies on a vote
+  /// The incarnation with which the process first became a candidate. It keeps its vote when it has to rejoin.
+  node_incarnation first_incarnation{UINT64_MAX};
+  /// The last agreed set that the node knows, followed by its own proposals since then. Never empty.
+  std::vector<host_set> sets{host_set{}};
+  std::set<actor_node> gone{};  ///< the hosts in `sets` that have provably stopped
+
+  friend bool operator==(const host_ballot&, const host_ballot&) = default;
+};
 
 /// The state that a node announces to its peers for one singleton or one kind of entities. A *slot* is a group of these
 /// actors that always run on the same node (slots.hpp).
@@ -25,6 +51,7 @@ struct announcement {
   /// True if the node accepts the unhandled messages (the backlog) of an actor that moves to it, and delivers them
   /// before that actor's waiting messages.
   bool takes_backlogs{false};
+  std::optional<host_ballot> ballot{};  ///< nullopt if the node needs no majority of the hosts
 
   friend bool operator==(const announcement&, const announcement&) = default;
 };
@@ -40,6 +67,9 @@ struct status {
   std::uint64_t confirmed{0};  ///< the `version` of the last status that the sender has processed from the receiver
   bool wants_answer{false};
   announcement announced{};
+  // The times are sent only with a ballot.
+  instant sent_at{instant::min()};  ///< by the sender's clock
+  instant echo{instant::min()};     ///< the `sent_at` of the last status that the sender has had from the receiver
 
   friend bool operator==(const status&, const status&) = default;
 };

@@ -79,7 +79,14 @@ TEST_P(a_change_of_hosts, by_a_kill_does_not_let_asks_wait_for_their_whole_timeo
 }
 
 TEST_P(a_change_of_hosts, by_silence_fails_no_ask) {
-  auto ask = tool_.system().ask(tray_on("a"), page{0, 14s}, 1min);
+  // As the only host, "a" has a majority by itself. Otherwise it would fence itself after the pause.
+  for (const std::string name : {"a", "b", "c"}) {
+    const entities<page> drawers{(*nodes_)[name].system, (*nodes_)[name].cluster, "drawers"};
+    if (name == "a") drawers.host<printer>(name, &printed_);
+  }
+  const entities<page> drawers{tool_.system(), tool_.cluster(), "drawers"};
+  ASSERT_EQ(nodes_->ask("tool", drawers.ref("top"), page{}), "a");
+  auto ask = tool_.system().ask(drawers.ref("top"), page{0, 14s}, 1min);
   nodes_->advance(1s);
   nodes_->pause("a", 10s);
   nodes_->advance(9s);

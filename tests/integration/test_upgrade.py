@@ -174,8 +174,13 @@ class MembersUnderLoadTest(PlacementTest):
             self.assertEqual(member.failures(), [], member.errors())
 
     def test_no_call_fails_during_a_rolling_upgrade(self):
-        members = self.start_mixed("ABCD", {**PATIENT, "cluster.keep-majority": "true",
-                                            "cluster.majority-delay": "30s"})
+        self.check_rolling_upgrade({**PATIENT, "cluster.keep-majority": "true", "cluster.majority-delay": "30s"})
+
+    def test_no_call_fails_when_an_upgrade_brings_in_the_majority_of_the_hosts(self):
+        self.check_rolling_upgrade(PATIENT)
+
+    def check_rolling_upgrade(self, properties):
+        members = self.start_mixed("ABCD", properties)
         start_serving(members, timeout_ms=25_000)
         for _ in range(len(members)):
             wait_served(members)

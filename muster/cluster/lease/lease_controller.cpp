@@ -1,6 +1,7 @@
 #include "muster/cluster/lease/lease_controller.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 namespace muster::cluster {
@@ -19,9 +20,23 @@ void lease_controller::handle_connection_refused(std::string_view address) {
   if (lease_holders_.empty()) return;
   const auto snapshot = core_.members();
   const auto found = std::ranges::find(snapshot->members, address, &member::address);
-  if (found != snapshot->members.end() && refusing_.insert(found->node).second && !found->is_reachable) {
-    notify_lease_holders();
-  }
+  const bool is_news = found == snapshot->members.end()
+                           ? handle_vacated(address)
+                           : refusing_.insert_or_assign(found->node, clock_.now()).second && !found->is_reachable;
+  if (is_news) notify_lease_holders();
+}
+
+bool lease_controller::handle_vacated(std::string_view address) {
+  const auto found = std::ranges::find(removed_, address, &std::pair<std::string, actor_node>::first);
+  if (found == removed_.end()) return false;
+  exited_.insert(found->second);
+  removed_.erase(found);
+  return true;
+}
+
+duration lease_controller::vote_time() const noexcept {
+  // A vote must outlast a pause that the failure detector tolerates.
+  return std::max(core_.majority_delay(), 5 * core_.settings().membership.suspicion_time) / 2;
 }
 
 void lease_controller::set_holds_readiness(bool holds_readiness) {
@@ -31,10 +46,19 @@ void lease_controller::set_holds_readiness(bool holds_readiness) {
 }
 
 void lease_controller::handle_effects(const ready& effects) {
-  for (const member_event& change : effects.events) {
-    if (change.kind != member_event_kind::unreachable) refusing_.erase(change.node);
-  }
   if (lease_holders_.empty() || (!effects.members_changed && effects.news.nodes.empty())) return;
+  for (const member_event& change : effects.events) {
+    // A member that has stayed reachable for long after a refusal had not exited.
+    const auto refusal = refusing_.extract(change.node);
+    if (refusal && change.kind == member_event_kind::unreachable && clock_.now() - refusal.mapped() < vote_time()) {
+      refusing_.emplace(change.node, refusal.mapped());
+    }
+    if (change.kind == member_event_kind::left) exited_.insert(change.node);
+    if (change.kind == member_event_kind::removed) removed_.emplace_back(change.address, change.node);
+    if (removed_.size() > core_.settings().membership.former_addresses_max) removed_.pop_front();
+    // The same incarnation can return, after both sides of a partition have forgotten its removal.
+    if (change.kind == member_event_kind::up && handle_vacated(change.address)) exited_.erase(change.node);
+  }
   update_lease();
   notify_lease_holders();
 }
@@ -111,8 +135,9 @@ bool lease_controller::update_lease() {
 }
 
 void lease_controller::notify_lease_holders() {
-  std::set<actor_node> dead = refusing_;
+  std::set<actor_node> dead{std::from_range, std::views::keys(refusing_)};
   std::erase_if(dead, [&](const actor_node& node) { return core_.is_reachable(node); });
+  const bool hosts_decide = !arbitration_ && !core_.settings().membership.keep_majority;
   // `silenced` lists the members whose work the lease holders may take over. If this node has lost the majority,
   // `serves()` is false and `reported_unreachable()` lists all other members, although they may still run their work.
   // So `silenced` stays empty in that case.
@@ -124,7 +149,9 @@ void lease_controller::notify_lease_holders() {
                           .majority_delay = core_.majority_delay(),
                           .message_bytes_max = core_.settings().frame_bytes_max,
                           .dead = std::move(dead),
-                          .holds_readiness = holds_readiness_};
+                          .holds_readiness = holds_readiness_,
+                          .exited = std::exchange(exited_, {}),
+                          .host_lease_time = hosts_decide ? vote_time() : duration{0}};
   if (!arbitration_) {
     for (const auto& lease_holder : lease_holders_) lease_holder.tell(update);
     return;

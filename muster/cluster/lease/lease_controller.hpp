@@ -1,5 +1,6 @@
 #pragma once
 
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -69,6 +70,9 @@ class lease_controller {
  private:
   /// Begins, extends or ends the lease. Returns true if the lease has ended or a new lease has begun.
   bool update_lease();
+  /// Records that no removed member runs at this address any more. Returns true if that is news.
+  bool handle_vacated(std::string_view address);
+  [[nodiscard]] duration vote_time() const noexcept;
   void notify_lease_holders();
   [[nodiscard]] lease_news with_arbitration(lease_news update, const std::string& lease_holder_path) const;
 
@@ -81,7 +85,10 @@ class lease_controller {
   // the work before the lease holder existed here.
   std::map<std::string, std::uint64_t> first_calls_;
   std::vector<actor_ref<lease_news>> lease_holders_;
-  std::set<actor_node> refusing_;
+  std::map<actor_node, instant> refusing_;  // the members that have refused a connection, and when they last did
+  // The members that were removed without a proof of their exit, by address. The oldest is first.
+  std::deque<std::pair<std::string, actor_node>> removed_;
+  std::set<actor_node> exited_;  // for the next `lease_news`
   std::shared_ptr<actor_kernel::lease> lease_;
   node_incarnation lease_incarnation_;
   // The highest `node_core::quorum_expiry` so far; the lease ends no later than this. The current `quorum_expiry` can

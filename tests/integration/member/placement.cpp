@@ -1,6 +1,7 @@
 #include <atomic>
 #include <chrono>
 #include <fstream>
+#include <functional>
 #include <utility>
 
 #include "muster/placement/entities.hpp"
@@ -40,8 +41,7 @@ class journal_writer final : public actor<placed_job> {
 void add_placement_commands(member& self) {
   // Hosts a singleton and entities, and defines a request to them named "placed", which times out after `timeout_ms`.
   // The command "load placed" then repeats that request.
-  self.commands["host"] = [&self](const std::string& timeout_ms) {
-    const placement_options options{.members_min = 3};
+  const auto host = [&self](const placement_options& options, const std::string& timeout_ms) {
     const cluster::singleton leader{self.system, self.node, self.services, service_key<placed_job>{"leader"}, options};
     const entities<placed_job> carts{self.system, self.node, "cart", options};
     leader.host<journal_writer>("leader", "singleton");
@@ -56,6 +56,8 @@ void add_placement_commands(member& self) {
     };
     return "null";
   };
+  self.commands["host"] = std::bind_front(host, placement_options{.members_min = 3});
+  self.commands["host_by_default"] = std::bind_front(host, placement_options{});
 }
 
 }  // namespace muster::tests
