@@ -12,8 +12,8 @@ std::size_t checker::handle_start(const std::string& key, const programs::proces
   run_.log.line(now, host.name, "starts actor {} for {}", number, key);
   const auto [latest, is_first] = latest_actor_.try_emplace(key, number);
   const instance& former = actors_[std::exchange(latest->second, number)];
-  // After a fault, the key's former actor may still exist in a paused process. If `is_exclusive_` is set, `handle_turn`
-  // checks that the former actor never runs again.
+  // After a fault, the key's former actor may still exist in a paused process. `handle_turn` checks that
+  // the former actor never runs again.
   if (!is_first && former.is_alive() && run_.is_fault_free(now, now)) {
     run_.report_violation("{} has two actors, on {} and {}", key, former.host->name, host.name);
   }
@@ -22,7 +22,7 @@ std::size_t checker::handle_start(const std::string& key, const programs::proces
 
 void checker::handle_turn(std::size_t actor_number) {
   const instance& running = actors_[actor_number];
-  if (!is_exclusive_ || !running.is_alive()) return;
+  if (!running.is_alive()) return;
   if (const std::size_t latest = latest_actor_.at(running.key); latest != actor_number) {
     run_.report_violation("{} runs on {} after its successor has started on {}", running.key, running.host->name,
                           actors_[latest].host->name);
@@ -63,7 +63,7 @@ void checker::check_served_since(instant start) {
     if (sent.sent_at >= start) is_served[sent.key] |= sent.is_handled;
   }
   for (const auto& [key, served] : is_served) {
-    if (!served) run_.report_violation("no side runs {}, although the arbiter works", key);
+    if (!served) run_.report_violation("no side runs {}, although one side may", key);
   }
 }
 

@@ -13,8 +13,7 @@ namespace muster::sim::placement {
 /// reordered only during a fault; a graceful restart is not a fault. The singleton is checked like one more entity.
 class checker {
  public:
-  /// If `is_exclusive` is false, a key may have several running actors during a fault.
-  checker(programs::run_state& run, bool is_exclusive) noexcept : run_{run}, is_exclusive_{is_exclusive} {}
+  explicit checker(programs::run_state& run) noexcept : run_{run} {}
 
   /// Called when an actor starts. Returns the `actor_number` that identifies it in later calls.
   [[nodiscard]] std::size_t handle_start(const std::string& key, const programs::process& host);
@@ -46,7 +45,6 @@ class checker {
   };
 
   programs::run_state& run_;
-  const bool is_exclusive_;
   std::vector<instance> actors_;
   std::vector<sent_message> messages_;
   std::map<std::string, std::size_t> latest_actor_;                                         // by key

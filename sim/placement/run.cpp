@@ -48,15 +48,11 @@ void add_arbiter(programs::run_state& run) {
 class placement_workload final : public programs::workload {
  public:
   placement_workload(programs::run_state& run, sabotage defect)
-      : run_{run},
-        defect_{defect},
-        checker_{run, /*is_exclusive=*/run.keeps_majority || run.has_arbiter()},
-        arbiter_{run, defect} {
-    // `ignores_majority` turns off `keep_majority` on the nodes without telling `checker_`. So the checker still
-    // reports a key that has two actors during a fault.
-    if (defect == sabotage::ignores_majority) run.keeps_majority = false;
-    run.pauses_stop_clocks = defect == sabotage::stops_clocks;
-    if (!run.keeps_majority && !run.has_arbiter()) options_.members_min = run.node_count / 2 + 1;
+      : run_{run}, defect_{defect}, checker_{run}, arbiter_{run, defect} {
+    options_.allows_split_brain = defect == sabotage::ignores_majority;
+    if (options_.allows_split_brain) run.keeps_majority = false;
+    run.pauses_stop_clocks = defect == sabotage::stops_clocks || defect == sabotage::stops_clocks_of_hosts;
+    run.counts_hosts = !run.keeps_majority && !run.has_arbiter();
     options_.idle_timeout = std::chrono::milliseconds{run.random.chance(1, 2) ? 800 : 60'000};
   }
 
@@ -64,11 +60,17 @@ class placement_workload final : public programs::workload {
     // Sometimes node E neither hosts actors nor sends messages, and sometimes node D only sends messages.
     if (started.place == 'E' && run_.random.chance(1, 3)) return;
     const auto services = receptionist::start(*started.system, started.node);
+    // A seed that restarts alone behind a partition would form a second cluster. The other nodes never do.
+    const bool is_seed = std::cmp_less(started.place - 'A', run_.node_count);
+    const bool waits = run_.counts_hosts && is_seed && defect_ != sabotage::restarts_alone;
+    options_.members_min = waits ? run_.node_count / 2 + 1 : 1;
+    started.knows_hosts = true;
     const handles new_handles{services,
                               {*started.system, started.node, services, singleton_key_, options_},
                               {*started.system, started.node, "cart", options_}};
     handles_.emplace(&started, new_handles);
     if (started.place == 'D' && run_.random.chance(1, 3)) return;
+    started.is_host = true;
     new_handles.singleton.host<reporting_actor>(std::string{singleton_key_.id()}, &checker_, &started);
     new_handles.carts.host<reporting_actor>(&checker_, &started);
   }
@@ -125,15 +127,25 @@ class placement_workload final : public programs::workload {
 }  // namespace
 
 std::vector<std::string_view> sabotage_names() {
-  return {"none",           "ignores_majority", "stops_clocks",    "sends_twice",
-          "drops_messages", "ignores_versions", "removes_at_once", "trusts_new_record",
+  return {"none",
+          "ignores_majority",
+          "stops_clocks",
+          "sends_twice",
+          "drops_messages",
+          "stops_clocks_of_hosts",
+          "restarts_alone",
+          "ignores_versions",
+          "removes_at_once",
+          "trusts_new_record",
           "skips_roll_call"};
 }
 
 run_outcome run_seed(std::uint64_t seed, const seed_options& options) {
   return programs::run_cluster(seed, options, [&](programs::run_state& run) {
     const auto defect = static_cast<sabotage>(options.defect);
-    if (seed % 2 == 0 || defect >= sabotage::ignores_versions) add_arbiter(run);
+    const bool needs_hosts = defect == sabotage::stops_clocks_of_hosts || defect == sabotage::restarts_alone;
+    if (needs_hosts || seed % 4 == 1) run.keeps_majority = false;
+    if (!needs_hosts && (seed % 2 == 0 || defect >= sabotage::ignores_versions)) add_arbiter(run);
     return std::make_unique<placement_workload>(run, defect);
   });
 }

@@ -27,6 +27,12 @@ TEST(simulated_placement, reports_the_promise_that_each_sabotage_breaks) {
   EXPECT_THAT(first_violation(sabotage::drops_messages), HasSubstr("lost without a fault"));
 }
 
+TEST(simulated_placement, fails_if_an_assumption_of_the_majority_of_hosts_is_broken) {
+  for (const auto defect : {sabotage::stops_clocks_of_hosts, sabotage::restarts_alone}) {
+    EXPECT_THAT(first_violation(defect), ::testing::HasSubstr("after its successor has started"));
+  }
+}
+
 TEST(simulated_placement, fails_without_any_one_rule_of_the_roster) {
   using ::testing::HasSubstr;
   for (const auto defect : {sabotage::ignores_versions, sabotage::removes_at_once, sabotage::trusts_new_record}) {

@@ -129,6 +129,15 @@ void fleet::replace(const process& vanished) {
       start(vanished.place, run_.has_pods ? fmt::format("{}{}", vanished.place, count + 1) : vanished.name));
 }
 
+process& fleet::add() {
+  const auto place = static_cast<char>('A' + current_.size());
+  return *current_.emplace_back(start(place, fmt::format("{}{}", place, run_.processes.size())));
+}
+
+void fleet::retire_added() {
+  for (; current_.size() > run_.node_count; current_.pop_back()) stop(*current_.back());
+}
+
 void fleet::repair() {
   for (process*& latest : current_) {
     if (latest->state == process::lifecycle::killed || latest->system->has_stopped()) {

@@ -31,6 +31,10 @@ class fleet {
   /// The process's machine disappears without a sound, until `replace` is called.
   void vanish(process& target);
   void replace(const process& vanished);
+  /// Starts a node that is no seed, in a place after those of the first nodes.
+  [[nodiscard]] process& add();
+  /// Shuts down the nodes that `add` has started, for good.
+  void retire_added();
   /// Restarts the processes that have ended. Makes a running process join again if it had to leave the cluster.
   void repair();
   /// True if all nodes run, have joined the cluster and reach each other. With the option `keep_majority`, each node

@@ -13,6 +13,8 @@ constexpr duration recovery_bound = 10s + fleet::removal_timeout + 3 * fleet::ma
 constexpr duration rejoin_delay_max = 30s;
 /// A node that is left alone must find each of the others unreachable by itself.
 constexpr duration detection_time_per_node = 5s;
+/// Twice the time for which a host relies on a vote. No host waits longer before it does without another.
+constexpr duration takeover_wait = 10s;
 
 /// Runs a series of episodes. Each episode causes a graceful restart or a fault, and waits until the cluster recovers.
 class fault_injector {
@@ -25,6 +27,10 @@ class fault_injector {
     for (std::size_t i = 0; i < episodes; ++i) {
       if (relies_on_arbiter() && run_.random.chance(1, 2)) {
         run_.random.chance(1, 4) ? shrink_to_one() : split_for_long();
+        continue;
+      }
+      if (run_.counts_hosts && run_.random.chance(1, 2)) {
+        split_with_joins_and_leaves();
         continue;
       }
       switch (run_.random.below(6)) {
@@ -74,7 +80,8 @@ class fault_injector {
     process& restarted = random_process();
     fleet_.stop(restarted);
     run_workload_for(fault_length(run_.random, 2s));
-    recover(/*calm=*/100ms);
+    // A host counts only once it has found its cluster. Until then the loss of another host may stop the rest.
+    recover(/*calm=*/run_.counts_hosts ? 3s : 100ms);
     run_workload_for(fault_length(run_.random, 6s));
     begin_fault();
     process& lost = random_process();
@@ -128,6 +135,59 @@ class fault_injector {
     end_fault();
   }
 
+  /// While a split lasts, new hosts join either side, and nodes leave or are killed. The side with the majority of the
+  /// hosts must serve. The other side must not, however many nodes join it, and even after it has removed the first.
+  void split_with_joins_and_leaves() {
+    begin_fault();
+    std::uint64_t places = random_side();
+    std::vector<process*> hosts = fleet_.current();
+    std::erase_if(hosts, [](const process* candidate) { return !candidate->is_host; });
+    std::ranges::sort(hosts, {}, [](const process* host) { return host->node->self().incarnation; });
+    const std::vector<process*> first_nodes = fleet_.current();
+    // Sometimes a host joins so shortly before the split that the hosts are still agreeing on it.
+    const bool has_newcomer = run_.random.chance(1, 3);
+    if (has_newcomer) {
+      const char place = fleet_.add().place;
+      if (run_.random.chance(1, 2)) places |= bit_of(place);
+      run_workload_for(std::chrono::microseconds{run_.random.below(run_.random.chance(1, 2) ? 20'000 : 400'000)},
+                       300us);
+    }
+    split_off(places);
+    for (std::uint64_t count = run_.random.below(4); count > 0; --count) {
+      run_workload_for(fault_length(run_.random, 12s));
+      process& target = *first_nodes[run_.random.below(first_nodes.size())];
+      if (target.state != process::lifecycle::running) continue;
+      if (run_.random.chance(1, 3)) {
+        run_.random.chance(1, 2) ? fleet_.stop(target) : fleet_.kill(target);
+      } else if (target.knows_hosts) {  // only an arbiter stops a new node that meets no node which knows the hosts
+        const char place = fleet_.add().place;
+        if (is_among(places, target)) places |= bit_of(place);
+        split_off(places);
+        run_workload_for(detection_time_per_node);  // the new node meets `target` before that may end
+      }
+    }
+    run_workload_for(detection_time_per_node * static_cast<int>(run_.node_count) + takeover_wait);
+    const instant start = run_.clock.now();
+    probe();
+    if (!has_newcomer && (has_majority(places, hosts) || has_majority(~places, hosts))) {
+      workload_.check_served_since(start);
+    }
+    heal_network();
+    recover();
+    fleet_.retire_added();
+    end_fault();
+  }
+
+  /// Whether the running hosts at these places are a majority of `hosts`, whose oldest is first. A host that has ended
+  /// counts against the other side, which cannot see that.
+  [[nodiscard]] static bool has_majority(std::uint64_t places, std::vector<process*> hosts) {
+    const auto is_inside = [&](const process* host) { return is_among(places, *host); };
+    std::erase_if(hosts,
+                  [&](const process* host) { return is_inside(host) && host->state != process::lifecycle::running; });
+    const auto votes = 2 * std::ranges::count_if(hosts, is_inside);
+    return votes > std::ssize(hosts) || (votes == std::ssize(hosts) && is_inside(hosts.front()));
+  }
+
   /// Disturbs the arbiter too. After that, the actors must answer although the other fault lasts.
   void expect_service() {
     const instant detected_by = run_.clock.now() + detection_time_per_node * static_cast<int>(run_.node_count);
@@ -142,8 +202,8 @@ class fault_injector {
     workload_.check_served_since(start);
   }
 
-  /// A slow call takes up to two leases. A roll call and an eviction take two more.
-  void wait_for_arbitration() { run_workload_for(4 * run_.arbiter_lease); }
+  /// A slow call to an arbiter takes up to two leases. A roll call and an eviction take two more.
+  void wait_for_arbitration() { run_workload_for(run_.counts_hosts ? takeover_wait : 4 * run_.arbiter_lease); }
 
   void begin_fault() { run_.faults.emplace_back(run_.clock.now(), instant_never); }
 
@@ -221,8 +281,9 @@ class fault_injector {
 
   /// Some of the nodes but not all, with a bit for each `process::place`.
   [[nodiscard]] std::uint64_t random_side() { return 1 + run_.random.below((1U << run_.node_count) - 2); }
+  [[nodiscard]] static std::uint64_t bit_of(char place) { return std::uint64_t{1} << (place - 'A'); }
   [[nodiscard]] static bool is_among(std::uint64_t places, const process& candidate) {
-    return ((places >> (candidate.place - 'A')) & 1U) != 0;
+    return (places & bit_of(candidate.place)) != 0;
   }
 
   void split_off(std::uint64_t places) {

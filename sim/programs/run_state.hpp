@@ -26,7 +26,9 @@ struct process {
   char place{'A'};   ///< which of the nodes it is, from 'A' on
   std::string name;  ///< also its address: "A", or "A2" for the first replacement of a machine
   lifecycle state{lifecycle::running};
-  instant listed_from{};  ///< when the agents of other machines learn of it
+  bool is_host{false};      ///< it has offered to run singletons and entities
+  bool knows_hosts{false};  ///< it has a handle for them, and so remembers their hosts
+  instant listed_from{};    ///< when the agents of other machines learn of it
   std::shared_ptr<process_executor> executor;
   std::unique_ptr<event_log> log;
   std::unique_ptr<actor_system> system;
@@ -38,12 +40,13 @@ struct run_state {
   prng random;
   trace log;
   std::size_t node_count{0};
-  bool keeps_majority{false};      ///< the value of the nodes' option `keep_majority`
-  bool rejoins{false};             ///< the value of the nodes' option `rejoin`; without it the fleet joins them again
-  bool has_pods{false};            ///< the seeds are DNS names, and a machine's replacement has a new name and address
-  bool has_listed_seeds{false};    ///< the only seed is a service, whose instances an agent lists
-  bool pauses_stop_clocks{false};  ///< a deliberate defect: the clock of a paused process stands still
-  duration arbiter_lease{0};       ///< 0 without an arbiter
+  bool keeps_majority{false};    ///< the value of the nodes' option `keep_majority`
+  bool counts_hosts{false};      ///< the workload relies on the majority of its hosts, without the option or an arbiter
+  bool rejoins{false};           ///< the value of the nodes' option `rejoin`; without it the fleet joins them again
+  bool has_pods{false};          ///< the seeds are DNS names, and a machine's replacement has a new name and address
+  bool has_listed_seeds{false};  ///< the only seed is a service, whose instances an agent lists
+  bool pauses_stop_clocks{false};     ///< a deliberate defect: the clock of a paused process stands still
+  duration arbiter_lease{0};          ///< 0 without an arbiter
   std::uint64_t bytes_per_second{0};  ///< of each line between two nodes; 0: no limit
   scheduler clock{};
   std::deque<process> processes{};
@@ -85,6 +88,7 @@ class workload {
   // Only for a workload that sets `run_state::arbiter_lease`.
   [[nodiscard]] virtual std::shared_ptr<arbiter::port> arbiter_of(const process&) { return nullptr; }
   virtual void disturb_arbiter(duration /*length*/) {}
+
   /// Called during a lasting fault, after calls of `probe`. Checks that some part of the cluster does all the work.
   virtual void check_served_since(instant /*start*/) {}
 };
