@@ -45,10 +45,13 @@ bool listing_table::apply(const any_key& key, row value, bool is_removal) {
 
 void listing_table::record_edit(const any_key& key, row value, bool is_removal) {
   key_changes& unpublished = touch(key);
-  unpublished.preview = nullptr;
-  const auto [it, is_new] = unpublished.edits.try_emplace(std::move(value), is_removal);
-  // If the opposite edit is pending, the two edits cancel out.
-  if (!is_new) unpublished.edits.erase(it);
+  const auto record = [&](std::map<row, bool>& edits, row changed) {
+    const auto [it, is_new] = edits.try_emplace(std::move(changed), is_removal);
+    // If the opposite edit is pending, the two edits cancel out.
+    if (!is_new) edits.erase(it);
+  };
+  if (unpublished.preview) record(unpublished.edits_since_preview, value);
+  record(unpublished.edits, std::move(value));
   ++pending_count_;
 }
 
@@ -223,17 +226,21 @@ void listing_table::set_reachability(const reachability& change) {
 // --- publishing ---
 
 snapshot_ptr listing_table::preview(const any_key& key, key_changes& unpublished) {
-  if (unpublished.preview && unpublished.preview_version == reachability_version_) return unpublished.preview;
-  const snapshot_ptr base{published_->peek(key)};
+  // Build on the last preview if possible, so that each of many finds in one turn copies only what has changed since.
+  const bool has_preview = unpublished.preview && unpublished.preview_version == reachability_version_;
+  const std::map<row, bool> recent = std::exchange(unpublished.edits_since_preview, {});
+  if (has_preview && recent.empty()) return unpublished.preview;
+  const snapshot_ptr base = has_preview ? unpublished.preview : snapshot_ptr{published_->peek(key)};
+  const std::map<row, bool>& missing = has_preview ? recent : unpublished.edits;
   unpublished.preview_version = reachability_version_;
-  if (unpublished.edits.size() == 1 && !is_hidden(unpublished.edits.begin()->first.origin)) {
-    const auto& [value, is_removal] = *unpublished.edits.begin();
+  if (missing.size() == 1 && !is_hidden(missing.begin()->first.origin)) {
+    const auto& [value, is_removal] = *missing.begin();
     unpublished.preview = key_snapshot::merged_with(key.text(), base, value, is_removal, unreachable_);
     return unpublished.preview;
   }
   std::vector<edit> edits;
-  edits.reserve(unpublished.edits.size());
-  for (const auto& [value, is_removal] : unpublished.edits) {
+  edits.reserve(missing.size());
+  for (const auto& [value, is_removal] : missing) {
     if (!is_hidden(value.origin)) edits.push_back({value, is_removal});
   }
   unpublished.preview = key_snapshot::merged(key.text(), base, edits, unreachable_);

@@ -139,7 +139,8 @@ class listing_table {
   /// The unpublished changes of a key.
   struct key_changes {
     std::map<row, bool> edits;  ///< differences from the published snapshot; true means removal
-    snapshot_ptr preview;       ///< the cached snapshot with `edits` applied, or null
+    snapshot_ptr preview;       ///< the snapshot that `current` has last built from `edits`, or null
+    std::map<row, bool> edits_since_preview;
     /// The `reachability_version_` for which `preview` was built.
     std::uint64_t preview_version{0};
   };

@@ -337,6 +337,22 @@ TEST_F(a_listing_table, applies_a_batch_of_news_in_pieces) {
   EXPECT_FALSE(table_->current(api_)->is_reachable(table_->current(api_)->front()));
 }
 
+TEST_F(a_listing_table, copies_for_a_find_only_what_has_changed_since_the_last_find) {
+  for (int i = 0; i < 2000; ++i) (void)table_->add_own(api_, entry_of("/" + std::to_string(i)));
+  const snapshot_ptr before = table_->current(api_);
+  (void)table_->add_own(api_, entry_of("/new"));
+  (void)table_->add_own(api_, entry_of("/brief"));
+  (void)table_->remove_own(api_, entry_of("/brief"));
+  (void)table_->remove_own(api_, entry_of("/0"));
+  const snapshot_ptr after = table_->current(api_);
+  std::set<const row*> stored;
+  for (const snapshot_ptr& rows : {before, after}) rows->for_each([&](const row& value) { stored.insert(&value); });
+  EXPECT_LE(stored.size(), 2000U + 2 * 256);
+  EXPECT_EQ(paths_of(after).front(), "own/1");
+  EXPECT_EQ(paths_of(after).back(), "own/new");
+  EXPECT_EQ(after->size(), 2000U);
+}
+
 TEST_F(a_listing_table, counts_a_repeated_subscription_once_and_returns_the_snapshot_again) {
   reset_table({/*subscribers_per_key_max=*/1, /*subscribers_total_max=*/1});
   EXPECT_EQ(table_->subscribe(api_, subscriber_id{1}).status, listing_table::outcome::subscribed);
