@@ -130,7 +130,7 @@ class early_messages::waiter final : public routed_ask {
       : routed_ask{owner->kernel_, wait_max, /*asker=*/nullptr}, owner_{std::move(owner)}, kept_{std::move(kept)} {}
 
  private:
-  bool send(std::span<const refuser> /*refusers*/, duration /*timeout*/) override {
+  bool send(const refuser_set& /*refusers*/, duration /*timeout*/) override {
     return kept_->with([](queue& locked) { return locked.flush(/*is_last_chance=*/false); });
   }
   [[nodiscard]] bool has_routee() const override {

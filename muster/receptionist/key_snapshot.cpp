@@ -210,8 +210,11 @@ key_snapshot::key_snapshot(gossip::shared_text key, std::size_t row_count, unrea
 
 key_snapshot::~key_snapshot() {
   if (is_single()) std::destroy_at(reinterpret_cast<row*>(this + 1));
-  const snapshot_view* view = views_.load(std::memory_order_acquire);
-  while (view != nullptr) delete std::exchange(view, view->next_);
+}
+
+view_cache::~view_cache() {
+  const entry* view = views_.load(std::memory_order_acquire);
+  while (view != nullptr) delete std::exchange(view, view->next);
 }
 
 key_snapshot::position key_snapshot::lower_bound(const row& registration) const noexcept {
@@ -263,19 +266,19 @@ bool key_snapshot::has_rows_of(const origin_ptr& origin) const noexcept {
   return found;
 }
 
-const snapshot_view* key_snapshot::find_view(const void* kind) const noexcept {
-  const snapshot_view* view = views_.load(std::memory_order_acquire);
-  while (view != nullptr && view->kind_ != kind) view = view->next_;
+const view_cache::entry* view_cache::find(const void* kind) const noexcept {
+  const entry* view = views_.load(std::memory_order_acquire);
+  while (view != nullptr && view->kind != kind) view = view->next;
   return view;
 }
 
-const snapshot_view& key_snapshot::cache_view(std::unique_ptr<snapshot_view> new_view) const noexcept {
-  const snapshot_view* first = views_.load(std::memory_order_acquire);
+const view_cache::entry& view_cache::add(std::unique_ptr<entry> new_view) const noexcept {
+  const entry* first = views_.load(std::memory_order_acquire);
   while (true) {
-    for (const snapshot_view* cached = first; cached != nullptr; cached = cached->next_) {
-      if (cached->kind_ == new_view->kind_) return *cached;
+    for (const entry* cached = first; cached != nullptr; cached = cached->next) {
+      if (cached->kind == new_view->kind) return *cached;
     }
-    new_view->next_ = first;
+    new_view->next = first;
     if (views_.compare_exchange_weak(first, new_view.get(), std::memory_order_acq_rel, std::memory_order_acquire)) {
       return *new_view.release();
     }

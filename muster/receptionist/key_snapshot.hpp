@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <compare>
 #include <cstddef>
@@ -65,8 +66,44 @@ using unreachable_ptr = boost::intrusive_ptr<const unreachable_origins>;
 /// True if `a` and `b` list the same unreachable nodes. The removed nodes (`gone`) are not compared.
 [[nodiscard]] bool same_origins(const unreachable_origins* a, const unreachable_origins* b);
 
+/// Owns the *views* of a snapshot or a chunk: data that is derived from its rows, such as their actor refs.
+class view_cache {
+ public:
+  /// Returns the cached `View`, which `fill(view)` completes on first use. `is_variant` selects a second view of that
+  /// type. Any thread may call it. If two threads create the view concurrently, only one result is kept.
+  template <typename View, typename Fill>
+  [[nodiscard]] const View& view(const Fill& fill, bool is_variant = false) const {
+    const void* const kind = &typed_entry<View>::kinds[is_variant ? 1 : 0];
+    if (const entry* const found = find(kind)) return static_cast<const typed_entry<View>*>(found)->view;
+    auto made = std::make_unique<typed_entry<View>>();
+    made->kind = kind;
+    fill(made->view);
+    return static_cast<const typed_entry<View>&>(add(std::move(made))).view;
+  }
+
+ protected:
+  ~view_cache();
+
+ private:
+  struct entry {
+    virtual ~entry() = default;
+    const void* kind{nullptr};
+    const entry* next{nullptr};
+  };
+  template <typename View>
+  struct typed_entry final : entry {
+    static constexpr std::array<char, 2> kinds{};  // their addresses identify the views of this type
+    View view;
+  };
+
+  [[nodiscard]] const entry* find(const void* kind) const noexcept;
+  [[nodiscard]] const entry& add(std::unique_ptr<entry> new_view) const noexcept;
+
+  mutable std::atomic<const entry*> views_{nullptr};
+};
+
 /// Up to 256 consecutive rows of a `key_snapshot`. Successive snapshots of a key share their unchanged chunks.
-class chunk final : public counted_array<chunk, row> {
+class chunk final : public counted_array<chunk, row>, public view_cache {
  public:
   /// Moves the rows into a new chunk.
   [[nodiscard]] static pointer from_rows(std::span<row> rows);
@@ -83,26 +120,11 @@ class chunk final : public counted_array<chunk, row> {
 };
 using chunk_ptr = chunk::pointer;
 
-/// Data that is derived from a snapshot and cached in it, such as the actor refs for its rows. Each subclass passes
-/// a unique address as `kind`, which is its key in the cache.
-class snapshot_view {
- public:
-  explicit snapshot_view(const void* kind) noexcept : kind_{kind} {}
-  snapshot_view(const snapshot_view&) = delete;
-  snapshot_view& operator=(const snapshot_view&) = delete;
-  virtual ~snapshot_view() = default;
-
- private:
-  friend class key_snapshot;
-  const void* const kind_;
-  const snapshot_view* next_{nullptr};
-};
-
 /// An immutable snapshot of all registrations under one key. It is never empty; null stands for no registrations.
 /// Making the next version of a snapshot with n rows copies only the changed chunks and about n/128 chunk pointers. So
 /// even a key with 100,000 rows can get a new snapshot after every change. Most keys have a single row, which is stored
 /// inline without a chunk.
-class key_snapshot final : public counted_array<key_snapshot, chunk_ptr> {
+class key_snapshot final : public counted_array<key_snapshot, chunk_ptr>, public view_cache {
  public:
   /// Returns `base` with the sorted `edits` applied, and without the rows of removed nodes (`unreachable->gone`). Edits
   /// may remove only rows that `base` has, and add only rows that it lacks. Returns null if no row is left.
@@ -157,12 +179,12 @@ class key_snapshot final : public counted_array<key_snapshot, chunk_ptr> {
     }
   }
 
-  /// Returns the cached view of that kind, creating it on first use. Any thread may call it. If two threads create the
-  /// view concurrently, only one result is kept.
-  template <typename Make>
-  [[nodiscard]] const snapshot_view& view(const void* kind, Make&& make) const {
-    if (const snapshot_view* const found = find_view(kind)) return *found;
-    return cache_view(std::forward<Make>(make)());
+  /// Calls `visit(rows, cache)` for each chunk, in order. Views of these rows stay in `cache` while the rows are
+  /// unchanged.
+  template <typename Visit>
+  void for_each_chunk(Visit&& visit) const {
+    if (is_single()) return visit(rows_of(0), *this);
+    for (const chunk_ptr& part : items()) visit(part->items(), *part);
   }
 
  private:
@@ -185,13 +207,10 @@ class key_snapshot final : public counted_array<key_snapshot, chunk_ptr> {
     std::size_t offset;
   };
   [[nodiscard]] position lower_bound(const row& registration) const noexcept;
-  [[nodiscard]] const snapshot_view* find_view(const void* kind) const noexcept;
-  [[nodiscard]] const snapshot_view& cache_view(std::unique_ptr<snapshot_view> new_view) const noexcept;
 
   const std::uint32_t row_count_;
   const gossip::shared_text key_;
   const unreachable_ptr unreachable_;
-  mutable std::atomic<const snapshot_view*> views_{nullptr};
 };
 using snapshot_ptr = key_snapshot::pointer;
 

@@ -123,15 +123,14 @@ TEST_F(a_key_snapshot, knows_whether_its_rows_are_of_one_type) {
 }
 
 TEST_F(a_key_snapshot, caches_one_view_of_each_kind) {
-  struct empty_view final : snapshot_view {
-    explicit empty_view(const void* kind) : snapshot_view{kind} {}
-  };
   const auto rows = make_snapshot(1);
-  const int kinds[2]{};
-  const auto& first = rows->view(&kinds[0], [&] { return std::make_unique<empty_view>(&kinds[0]); });
-  const auto& other = rows->view(&kinds[1], [&] { return std::make_unique<empty_view>(&kinds[1]); });
-  EXPECT_NE(&first, &other);
-  EXPECT_EQ(&rows->view(&kinds[0], [&] { return std::make_unique<empty_view>(&kinds[0]); }), &first);
+  int fills = 0;
+  const auto fill = [&](auto& /*view*/) { ++fills; };
+  const int& first = rows->view<int>(fill);
+  EXPECT_NE(&rows->view<int>(fill, /*is_variant=*/true), &first);
+  (void)rows->view<char>(fill);
+  EXPECT_EQ(&rows->view<int>(fill), &first);
+  EXPECT_EQ(fills, 3);
 }
 
 TEST_F(a_key_snapshot, differs_for_one_type_exactly_if_the_rows_of_that_type_do) {

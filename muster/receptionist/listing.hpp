@@ -40,14 +40,18 @@ class ref_list {
 
   [[nodiscard]] std::span<const actor_ref<T>> view() const {
     if (!rows_) return {};
-    const auto& typed = receptionist::typed_rows<T>::cached(*rows_);
-    return selection_ == which::all ? typed.all() : typed.reachable();
+    return receptionist::typed_rows<T>::array_of(*rows_, selection_ == which::reachable);
   }
-  [[nodiscard]] bool empty() const { return view().empty(); }
-  [[nodiscard]] std::size_t size() const { return view().size(); }
+  /// Internal: the same actors as `view`, but cheaper to get after a change of the key.
+  [[nodiscard]] const receptionist::ref_index<T>& index() const {
+    static const receptionist::ref_index<T> none;
+    return rows_ ? receptionist::typed_rows<T>::index_of(*rows_, selection_ == which::reachable) : none;
+  }
+  [[nodiscard]] bool empty() const { return size() == 0; }
+  [[nodiscard]] std::size_t size() const { return index().all().size(); }
   /// Throws `refused` unless `index` is below `size()`. A listing can be empty, so check before using `[0]`.
   [[nodiscard]] const actor_ref<T>& operator[](std::size_t index) const {
-    const auto refs = view();
+    const auto refs = this->index().all();
     return receptionist::ref_at(refs, index);
   }
   /// `front` and `back` throw `refused` if the list is empty.

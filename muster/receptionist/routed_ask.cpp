@@ -65,7 +65,7 @@ void routed_ask::attempt() {
   // routees are overloaded or cannot decode the request, fail now so that the caller knows.
   const bool may_improve = refusers_.empty() || last_refusal_->code == errc::unavailable;
   if (!may_improve || now >= deadline_) return give_up_unsent(last_error());
-  refusers_.clear();
+  refusers_ = {};
   attempt_after(pause_after(now - start_));
 }
 
@@ -84,7 +84,7 @@ void routed_ask::attempt_again() noexcept {
 
 void routed_ask::handle_refusal(const any_ref& routee, error cause) {
   if (kernel_->has_stopped() || kernel_->executor().now() >= deadline_) return give_up(std::move(cause));
-  refusers_.push_back({routee, /*is_gone=*/cause.code == errc::unavailable});
+  refusers_.add(routee, /*is_gone=*/cause.code == errc::unavailable);
   last_refusal_ = std::move(cause);
   attempt_after(/*delay=*/{});
 }

@@ -3,21 +3,37 @@
 #include <atomic>
 #include <memory>
 #include <optional>
-#include <span>
 #include <type_traits>
+#include <unordered_map>
 #include <utility>
-#include <vector>
 
 #include "muster/actor/actor.hpp"
 #include "muster/actor/kernel/work_metrics.hpp"
 
 namespace muster::receptionist {
 
-/// A routee (one of a router's target actors) that has rejected a request, or to which the request could not be
-/// delivered.
-struct refuser {
-  any_ref routee;
-  bool is_gone{false};  ///< the routee has stopped, or its node is unreachable or about to stop
+/// The routees (a router's target actors) that have rejected a request, or to which it could not be delivered.
+class refuser_set {
+ public:
+  /// `is_gone` means that the routee has stopped, or that its node is unreachable or about to stop.
+  void add(const any_ref& routee, bool is_gone) {
+    is_gone_[routee] = is_gone;
+    has_gone_ = has_gone_ || is_gone;
+  }
+  [[nodiscard]] bool empty() const noexcept { return is_gone_.empty(); }
+  [[nodiscard]] bool has_gone() const noexcept { return has_gone_; }
+  [[nodiscard]] bool contains(const any_ref& routee) const { return !empty() && is_gone_.contains(routee); }
+  /// True if a retry need not try this routee, because it is gone, or because it is busy and `if_busy` is true. That
+  /// includes the local routees that would certainly refuse, which saves an attempt for each.
+  [[nodiscard]] bool excludes(const any_ref& routee, bool if_busy) const {
+    if (empty()) return false;
+    if (const auto found = is_gone_.find(routee); found != is_gone_.end()) return found->second || if_busy;
+    return routee.is_stopped() || (if_busy && !routee.is_remote() && !routee.has_room());
+  }
+
+ private:
+  std::unordered_map<any_ref, bool> is_gone_;
+  bool has_gone_{false};
 };
 
 /// An ask that goes through a router. It waits for a routee, and retries with another only if the request is known not
@@ -40,7 +56,7 @@ class routed_ask : public std::enable_shared_from_this<routed_ask> {
 
   /// Sends the request to a routee that has not already refused it (`refusers`). Returns false if no other routee may
   /// take the request.
-  [[nodiscard]] virtual bool send(std::span<const refuser> refusers, duration timeout) = 0;
+  [[nodiscard]] virtual bool send(const refuser_set& refusers, duration timeout) = 0;
   [[nodiscard]] virtual bool has_routee() const = 0;
   [[nodiscard]] virtual error no_actor_error() const = 0;
   virtual void give_up(error cause) = 0;
@@ -65,7 +81,7 @@ class routed_ask : public std::enable_shared_from_this<routed_ask> {
   const actor_kernel::trace_ptr trace_{actor_kernel::trace_here()};
   const instant start_;
   const instant deadline_;
-  std::vector<refuser> refusers_;
+  refuser_set refusers_;
   std::optional<error> last_refusal_;
 };
 
@@ -82,7 +98,7 @@ class typed_routed_ask final : public routed_ask {
         complete_{std::move(complete)} {}
 
  private:
-  bool send(std::span<const refuser> refusers, duration timeout) override {
+  bool send(const refuser_set& refusers, duration timeout) override {
     const auto routee = router_.pick_except(request_, refusers);
     if (!routee) return false;
     router_.prepare_to_send();
@@ -96,7 +112,7 @@ class typed_routed_ask final : public routed_ask {
                               asker_, origin_);
     return true;
   }
-  [[nodiscard]] bool has_routee() const override { return !router_.routees().view().empty(); }
+  [[nodiscard]] bool has_routee() const override { return router_.has_routee(); }
   [[nodiscard]] error no_actor_error() const override { return router_.missing_routee(); }
   void give_up(error cause) override { finish(fail(std::move(cause))); }
   void finish(reply answer) {

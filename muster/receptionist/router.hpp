@@ -13,13 +13,13 @@
 #include <vector>
 
 #include "muster/actor/actor_system.hpp"
-#include "muster/base/prng.hpp"
 #include "muster/gossip/stable_hash.hpp"
 #include "muster/receptionist/early_messages.hpp"
 #include "muster/receptionist/listing.hpp"
 #include "muster/receptionist/listing_sender.hpp"
 #include "muster/receptionist/routed_ask.hpp"
 #include "muster/receptionist/routing.hpp"
+#include "muster/receptionist/strategy.hpp"
 
 namespace muster {
 
@@ -28,7 +28,8 @@ namespace muster {
 using in_flight = std::shared_ptr<const void>;
 
 /// The base of `group_router` and `path_router`. It chooses among the routees (the possible recipients) and sends to
-/// them. A router is not an actor: any thread may use it, and it never blocks.
+/// them. A router is not an actor: any thread may use it, and it never blocks. It passes over the actors that wait for
+/// their restart, unless all do. Only `broadcast` sends to them anyway.
 ///
 /// `Derived` supplies `routees()`, `kernel()`, `publish_unrouted()` and `no_actor_error()`. `publish_unrouted()`
 /// records a dead letter for a message that found no routee.
@@ -44,50 +45,30 @@ class router {
   /// Chooses each actor in turn. Each new router starts one actor further than the previous one for the same target.
   [[nodiscard]] static choice round_robin() { return in_turn(std::make_shared<std::atomic<std::size_t>>(0)); }
   /// Internal: like `round_robin`, with a counter that several routers share.
-  [[nodiscard]] static choice in_turn(const receptionist::turn_counter& next) {
-    return non_sticky{
-        [next](auto refs, const T&) { return next->fetch_add(1, std::memory_order_relaxed) % count_of(refs); }, next};
-  }
+  [[nodiscard]] static choice in_turn(const receptionist::turn_counter& next) { return built_in{.counter = next}; }
   /// Chooses uniformly at random. The same seed gives the same sequence.
   [[nodiscard]] static choice random(std::uint64_t seed) {
-    return non_sticky{[state = std::make_shared<std::atomic<std::uint64_t>>(seed)](auto refs, const T&) {
-      prng generator{state->fetch_add(1, std::memory_order_relaxed)};
-      return static_cast<std::size_t>(generator.below(count_of(refs)));
-    }};
+    return built_in{.counter = std::make_shared<std::atomic<std::size_t>>(seed), .is_random = true};
   }
   /// Chooses by the string `key_of(message)`, for example a customer id. For equal strings, every node chooses the same
   /// actor. When an actor is added or removed, strings move only to or from that actor (rendezvous hashing: Thaler and
   /// Ravishankar, 1998).
   template <std::invocable<const T&> KeyOf>
   [[nodiscard]] static choice by_hash(KeyOf key_of) {
-    return [key_of = std::move(key_of)](auto refs, const T& message) {
-      const auto& key = key_of(message);
-      const std::uint64_t hash = gossip::hash_text(std::string_view{key});
-      std::size_t best = 0;
-      std::uint64_t best_rank = 0;
-      for (std::size_t i = 0; i < count_of(refs); ++i) {
-        const std::uint64_t rank = receptionist::rendezvous_rank(hash, refs[i].address());
-        if (rank > best_rank) {
-          best_rank = rank;
-          best = i;
-        }
-      }
-      return best;
-    };
+    return built_in{.hash_of = [key_of = std::move(key_of)](const T& message) {
+      return gossip::hash_text(std::string_view{key_of(message)});
+    }};
   }
 
   /// Applies the strategy `among` to this node's actors, or to the remote actors if there is no local one.
   [[nodiscard]] static choice prefer_local(choice among = round_robin()) {
-    const bool stays_non_sticky = is_non_sticky(among);
-    auto turn = turn_counter_of(among);
-    choice local_first = [among = std::move(among)](auto refs, const T& message) {
-      std::vector<actor_ref<T>> local;
-      std::ranges::copy_if(refs, std::back_inserter(local), [](const any_ref& ref) { return !ref.is_remote(); });
-      if (local.empty()) return among(refs, message);
-      return static_cast<std::size_t>(std::ranges::find(refs, receptionist::ref_at(local, among(local, message))) -
-                                      refs.begin());
+    if (auto* const known = among.template target<built_in>()) {
+      known->prefers_local = true;
+      return among;
+    }
+    return [among = std::move(among)](std::span<const actor_ref<T>> refs, const T& message) {
+      return receptionist::choose_local(among, refs, message);
     };
-    return stays_non_sticky ? non_sticky{std::move(local_first), std::move(turn)} : local_first;
   }
 
   /// Sends to one actor. If there is none, the message becomes a dead letter. While the node is still gathering
@@ -165,21 +146,18 @@ class router {
     return routees.size();
   }
   /// Chooses an actor without sending, for an `ask` or a `watch`. Returns a null ref if there is none.
-  [[nodiscard]] actor_ref<T> pick(const T& message) const {
-    const auto refs = derived().routees();
-    const auto routees = refs.view();
-    return routees.empty() ? actor_ref<T>{} : receptionist::ref_at(routees, strategy_(routees, message));
-  }
+  [[nodiscard]] actor_ref<T> pick(const T& message) const { return pick_except(message, {}); }
 
   /// Ignores the strategy and chooses the actor with the fewest messages in flight. Each call counts as one message in
   /// flight until the returned token is destroyed. Copies of a router share these counts. Returns a null ref if there
   /// is no actor.
   [[nodiscard]] std::pair<actor_ref<T>, in_flight> pick_least_in_flight() const {
     const auto refs = derived().routees();
-    const auto routees = refs.view();
-    if (routees.empty()) return {};
-    const std::vector<any_ref> candidates{routees.begin(), routees.end()};
-    const actor_ref<T>& chosen = routees[loads_.acquire_least_loaded(candidates)];
+    const auto& index = refs.index();
+    const auto routees = index.all();
+    if (routees.size() == 0) return {};
+    const auto at = [&](std::size_t position) -> const any_ref& { return routees[position]; };
+    const actor_ref<T>& chosen = routees[loads_.acquire_least_loaded({routees.size(), index.number, at}, backoffs())];
     // The token is a null pointer; only its deleter matters.
     return {chosen, in_flight{static_cast<const void*>(nullptr),
                               [loads = loads_, chosen](const void*) { loads.release(chosen); }}};
@@ -191,7 +169,8 @@ class router {
   /// yet starts at its value, so that short-lived routers do not all choose the same actor.
   explicit router(choice strategy, const receptionist::turn_counter& shared_turn = nullptr)
       : strategy_{std::move(strategy)}, loads_{shared_turn} {
-    const auto own_turn = turn_counter_of(strategy_);
+    const built_in* const known = strategy_.template target<built_in>();
+    const auto own_turn = known != nullptr && !known->is_random ? known->counter : nullptr;
     if (shared_turn && own_turn && own_turn != shared_turn && *own_turn == 0) *own_turn = (*shared_turn)++;
   }
 
@@ -204,7 +183,7 @@ class router {
   void handle_unrouted(T&& message) const {
     if constexpr (Derived::keeps_early_messages) {
       const bool waits = derived().awaits_first_routee();
-      if (waits || derived().is_gathering() || !derived().routees().view().empty()) {
+      if (waits || derived().is_gathering() || has_routee()) {
         return keep(std::move(message), waits ? if_none::waits : if_none::gives_up);
       }
     }
@@ -220,6 +199,7 @@ class router {
   template <typename, typename, typename>
   friend class receptionist::typed_routed_ask;
 
+  using built_in = receptionist::built_in_strategy<T>;
   using if_none = receptionist::early_messages::if_none;
 
   class early_target final : public receptionist::early_messages::target {
@@ -255,49 +235,49 @@ class router {
     return derived().early().send_to_all(std::make_unique<early_target>(derived()), send);
   }
 
-  /// Returns the number of refs, and throws `refused` if there are none. That can happen if a custom strategy filters
-  /// the routees and passes the rest to a built-in strategy.
-  [[nodiscard]] static std::size_t count_of(std::span<const actor_ref<T>> refs) {
-    if (!refs.empty()) return refs.size();
-    throw refused{
-        {errc::invalid_argument,
-         "a routing strategy was called with an empty list of actors; pass it at least one actor to choose from"}};
-  }
-
-  /// Marks a strategy that treats all actors as interchangeable, such as round robin.
-  struct non_sticky {
-    choice choose;
-    receptionist::turn_counter turn{};  ///< null unless the strategy is a round robin
-    std::size_t operator()(std::span<const actor_ref<T>> refs, const T& message) const { return choose(refs, message); }
-  };
-  [[nodiscard]] static bool is_non_sticky(const choice& strategy) noexcept {
-    return strategy.template target<non_sticky>() != nullptr;
-  }
-  [[nodiscard]] static receptionist::turn_counter turn_counter_of(const choice& strategy) noexcept {
-    return is_non_sticky(strategy) ? strategy.template target<non_sticky>()->turn : nullptr;
-  }
-
-  [[nodiscard]] actor_ref<T> pick_except(const T& message, std::span<const receptionist::refuser> refusers) const {
-    if (refusers.empty()) return pick(message);
-    const auto refusal_of = [&](const any_ref& routee) {
-      return std::ranges::find(refusers, routee, &receptionist::refuser::routee);
+  /// Chooses an actor that has not refused the message in an earlier attempt. Returns a null ref if there is none.
+  [[nodiscard]] actor_ref<T> pick_except(const T& message, const receptionist::refuser_set& refusers) const {
+    const auto routees = derived().routees();
+    const actor_kernel::backoff_table& waiting = backoffs();
+    const built_in* const known = strategy_.template target<built_in>();
+    // Leave out the actors that are gone. Leave out the busy ones too, but only if the strategy treats all actors as
+    // interchangeable. A strategy such as `by_hash` must keep choosing a busy actor, because that actor may hold the
+    // state for the message's key.
+    const bool skips_busy = known != nullptr && !known->hash_of;
+    const auto choose = [&](bool skips_waiting) {
+      const auto skips = [&](const any_ref& routee) {
+        return refusers.excludes(routee, skips_busy) || (skips_waiting && waiting.contains(routee));
+      };
+      if (known != nullptr) {
+        const actor_ref<T>* const chosen = known->choose(routees.index(), message, skips);
+        return chosen != nullptr && !refusers.contains(*chosen) ? *chosen : actor_ref<T>{};
+      }
+      if (!refusers.has_gone() && waiting.size() == 0) return choose_custom(routees.view(), message, refusers);
+      std::vector<actor_ref<T>> offered;
+      std::ranges::remove_copy_if(routees.view(), std::back_inserter(offered), skips);
+      return choose_custom(offered, message, refusers);
     };
-    // Choose again, leaving out the actors that an earlier attempt found to be gone (`refuser::is_gone`). Leave out
-    // those that were busy too, but only if the strategy treats all actors as interchangeable. A strategy such as
-    // `by_hash` must keep choosing a busy actor, because that actor may hold the state for the message's key.
-    const bool hides_busy = is_non_sticky(strategy_);
-    const auto refs = derived().routees();
-    std::vector<actor_ref<T>> offered;
-    for (const auto& routee : refs.view()) {
-      const auto refusal = refusal_of(routee);
-      if (refusal == refusers.end() || !(refusal->is_gone || hides_busy)) offered.push_back(routee);
-    }
+    if (auto chosen = choose(/*skips_waiting=*/true)) return chosen;
+    // If all actors wait for their restart, let the message wait in the mailbox of one of them.
+    const auto runs = [&](const any_ref& routee) {
+      return !refusers.excludes(routee, /*if_busy=*/false) && !waiting.contains(routee);
+    };
+    const bool has_running = std::ranges::any_of(routees.view(), runs);
+    // Without refusers, a running actor here means that it has restarted since the first choice.
+    return has_running && !refusers.empty() ? actor_ref<T>{} : choose(/*skips_waiting=*/false);
+  }
+  [[nodiscard]] actor_ref<T> choose_custom(std::span<const actor_ref<T>> offered, const T& message,
+                                           const receptionist::refuser_set& refusers) const {
     constexpr int choices_max = 8;
     for (int i = 0; i < choices_max && !offered.empty(); ++i) {
       const actor_ref<T>& chosen = receptionist::ref_at(offered, strategy_(offered, message));
-      if (refusal_of(chosen) == refusers.end()) return chosen;
+      if (!refusers.contains(chosen)) return chosen;
     }
     return {};
+  }
+  [[nodiscard]] bool has_routee() const { return derived().routees().index().all().size() != 0; }
+  [[nodiscard]] const actor_kernel::backoff_table& backoffs() const {
+    return receptionist::backoffs_of(*derived().kernel());
   }
   [[nodiscard]] std::string_view name_in_metrics() const {
     if constexpr (Derived::keeps_early_messages) return derived().early_key().id();

@@ -1,7 +1,9 @@
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <span>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -10,18 +12,39 @@
 #include "muster/actor/kernel/stopped_endpoint.hpp"
 #include "muster/message/remote_actor.hpp"
 #include "muster/receptionist/key_snapshot.hpp"
+#include "muster/receptionist/ref_index.hpp"
+#include "muster/receptionist/routing.hpp"
 #include "muster/receptionist/row_resolver.hpp"
 #include "muster/receptionist/service_key.hpp"
 
 namespace muster::receptionist {
 
-/// The typed refs of a `key_snapshot`: one for each registered actor that accepts messages of type T. They are built on
-/// first use, and cached in the snapshot.
+/// The typed refs of one chunk of a `key_snapshot`: one for each registered actor that accepts messages of type T. They
+/// are built on first use, and cached in the chunk. So a change of a key rebuilds only the refs of the changed chunk.
 template <typename T>
-class typed_rows final : public snapshot_view {
+class typed_rows {
  public:
-  [[nodiscard]] static const typed_rows& cached(const key_snapshot& rows) {
-    return static_cast<const typed_rows&>(rows.view(&type_tag, [&] { return std::make_unique<typed_rows>(rows); }));
+  /// Returns the snapshot's actors, without those on unreachable nodes if `is_filtered` is true.
+  [[nodiscard]] static const ref_index<T>& index_of(const key_snapshot& rows, bool is_filtered) {
+    const auto fill = [&](ref_index<T>& index) {
+      rows.for_each_chunk([&](std::span<const row> part, const view_cache& cache) {
+        const auto& typed = cache.view<typed_rows>([&](typed_rows& made) { made.resolve(rows, part); });
+        for (const auto& [first_row, run] : typed.runs_) {
+          if (!is_filtered || rows.is_reachable(*first_row)) index.add(run, first_row->origin->is_own);
+        }
+      });
+    };
+    return rows.view<ref_index<T>>(fill, is_filtered && rows.unreachable());
+  }
+  /// Returns the same actors as `index_of`, as one array.
+  [[nodiscard]] static std::span<const actor_ref<T>> array_of(const key_snapshot& rows, bool is_filtered) {
+    const ref_range<T> actors = index_of(rows, is_filtered).all();
+    if (actors.runs.size() == 1) return actors.runs.front().refs;
+    const auto fill = [&](std::vector<actor_ref<T>>& array) {
+      array.reserve(actors.size());
+      for (const ref_run<T>& run : actors.runs) array.insert(array.end(), run.refs.begin(), run.refs.end());
+    };
+    return rows.view<std::vector<actor_ref<T>>>(fill, is_filtered && rows.unreachable());
   }
 
   /// Logs type mismatches without building refs or visiting every row.
@@ -32,25 +55,29 @@ class typed_rows final : public snapshot_view {
     });
   }
 
-  explicit typed_rows(const key_snapshot& rows) : snapshot_view{&type_tag} {
-    all_.reserve(rows.size());
-    const bool some_unreachable = rows.unreachable() != nullptr;
-    mismatch_logger mismatches{rows};
-    rows.for_each([&](const row& registration) {
-      actor_ref<T> ref = has_type(registration) ? ref_of(registration) : actor_ref<T>{};
-      if (!ref) return mismatches.record(registration);
-      if (some_unreachable && rows.is_reachable(registration)) reachable_.push_back(ref);
-      all_.push_back(std::move(ref));
-    });
-    all_reachable_ = !some_unreachable || reachable_.size() == all_.size();
-    if (all_reachable_) reachable_ = {};
-  }
-
-  [[nodiscard]] std::span<const actor_ref<T>> all() const noexcept { return all_; }
-  [[nodiscard]] std::span<const actor_ref<T>> reachable() const noexcept { return all_reachable_ ? all_ : reachable_; }
-
  private:
-  static constexpr char type_tag{0};  // its address identifies the type T
+  void resolve(const key_snapshot& rows, std::span<const row> part) {
+    // Reserve the space, because the runs point into it.
+    refs_.reserve(part.size());
+    seeds_.reserve(part.size());
+    mismatch_logger mismatches{rows};
+    std::string node_name;
+    for (const row& registration : part) {
+      actor_ref<T> ref = has_type(registration) ? ref_of(registration) : actor_ref<T>{};
+      if (!ref) {
+        mismatches.record(registration);
+        continue;
+      }
+      if (runs_.empty() || runs_.back().first->origin != registration.origin) {
+        node_name = actor_kernel::refs::target(ref)->node().name;
+        runs_.push_back({&registration, {{refs_.data() + refs_.size(), 0}, seeds_.data() + seeds_.size()}});
+      }
+      seeds_.push_back(rendezvous_seed(node_name, registration.path.view()));
+      refs_.push_back(std::move(ref));
+      auto& run = runs_.back().second.refs;
+      run = {run.data(), run.size() + 1};
+    }
+  }
 
   /// Logs rows that are left out because their actors do not accept T. Adjacent rows of one type are reported once.
   class mismatch_logger {
@@ -90,9 +117,9 @@ class typed_rows final : public snapshot_view {
         &stopped_endpoint<T>::template accept<T>);
   }
 
-  std::vector<actor_ref<T>> all_;
-  std::vector<actor_ref<T>> reachable_;  ///< filled only if it differs from `all_`
-  bool all_reachable_{true};
+  std::vector<actor_ref<T>> refs_;
+  std::vector<std::uint64_t> seeds_;
+  std::vector<std::pair<const row*, ref_run<T>>> runs_;  ///< each with the row of its first ref
 };
 
 }  // namespace muster::receptionist

@@ -54,7 +54,9 @@ class path_router : public router<T, path_router<T>> {
     /// path. Until then, a new router assumes that the current members have one. A message to a member that has none
     /// becomes a dead letter.
     bool is_settled{false};
+    const receptionist::ref_index<T>* indexed{nullptr};  ///< internal; lives as long as `refs`
 
+    [[nodiscard]] const receptionist::ref_index<T>& index() const noexcept { return *indexed; }
     [[nodiscard]] std::span<const actor_ref<T>> view() const noexcept { return *refs; }
   };
 
@@ -68,7 +70,8 @@ class path_router : public router<T, path_router<T>> {
             system, cluster_node, path.text(), std::move(role),
             [kernel = system.kernel(), shared_routees = routees_](std::span<const actor_address> addresses,
                                                                   bool is_settled) {
-              routee_list next{resolve(kernel, addresses), is_settled};
+              const auto found = resolve(kernel, addresses);
+              routee_list next{{found, &found->refs}, is_settled, &found->index};
               shared_routees->with([&](routee_list& current) { std::swap(current, next); });
             })} {}
 
@@ -93,17 +96,27 @@ class path_router : public router<T, path_router<T>> {
   [[nodiscard]] bool is_gathering() const noexcept { return follower_->is_gathering(); }
   [[nodiscard]] static bool awaits_first_routee() noexcept { return false; }
 
-  static std::shared_ptr<const std::vector<actor_ref<T>>> resolve(
-      const std::shared_ptr<actor_kernel::kernel_state>& kernel, std::span<const actor_address> addresses) {
-    auto refs = std::make_shared<std::vector<actor_ref<T>>>();
+  struct resolved {
+    std::vector<actor_ref<T>> refs;
+    std::vector<std::uint64_t> seeds;
+    receptionist::ref_index<T> index;
+  };
+  static std::shared_ptr<const resolved> resolve(const std::shared_ptr<actor_kernel::kernel_state>& kernel,
+                                                 std::span<const actor_address> addresses) {
+    auto out = std::make_shared<resolved>();
     const std::string own_name = kernel->node().name;
     for (const actor_address& address : addresses) {
       auto routee = address.node.name == own_name
                         ? receptionist::ref_for<T>(actor_kernel::refs::any(kernel->find(address.path)))
                         : message::remote_ref_of<T>(kernel, address);
-      if (routee) refs->push_back(std::move(routee));
+      if (!routee) continue;
+      out->refs.push_back(std::move(routee));
+      out->seeds.push_back(receptionist::rendezvous_seed(address.node.name, address.path));
     }
-    return refs;
+    for (std::size_t i = 0; i < out->refs.size(); ++i) {
+      out->index.add({{&out->refs[i], 1}, &out->seeds[i]}, /*is_local=*/!out->refs[i].is_remote());
+    }
+    return out;
   }
 
   std::shared_ptr<actor_kernel::kernel_state> kernel_;

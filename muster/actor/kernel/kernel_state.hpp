@@ -18,6 +18,7 @@
 #include "muster/actor/executor.hpp"
 #include "muster/actor/kernel/ask.hpp"
 #include "muster/actor/kernel/ask_table.hpp"
+#include "muster/actor/kernel/backoff_table.hpp"
 #include "muster/actor/kernel/cell.hpp"
 #include "muster/actor/kernel/directory.hpp"
 #include "muster/actor/kernel/guarded.hpp"
@@ -121,6 +122,8 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   [[nodiscard]] stop_schedule stop_times(std::optional<duration> timeout = {}) const;
   std::atomic<std::size_t> drainers{0};
   actor_kernel::owed_answers owed_answers;
+
+  backoff_table backoffs;  ///< the actors that routers pass over
 
   /// Adds a step to the phase `preparing`. The step that was added last runs first.
   void add_step(std::function<void()> step);

@@ -329,6 +329,11 @@ void life_driver::prepare_next_instance(life_event event) noexcept {
   kernel.timers().add(backoff_timer_, &owner_);
 }
 
+void life_driver::tell_routers() noexcept {
+  is_passed_over_ = !is_passed_over_;
+  owner_.shared_kernel()->backoffs.set_local(owner_, is_passed_over_);
+}
+
 bool life_driver::try_end_backoff(std::uint64_t timer_number) noexcept {
   if (timer_number != backoff_timer_.number) return false;
   backoff_timer_ = {};

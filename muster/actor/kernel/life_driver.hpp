@@ -76,7 +76,12 @@ class life_driver {
   [[nodiscard]] bool stops_when_idle() noexcept { return handoff_hooks_ && try_wind_up(); }
 
  private:
-  void apply(life_event event) noexcept { cycle_ = cycle_.after(event); }
+  void apply(life_event event) noexcept {
+    cycle_ = cycle_.after(event);
+    if (is_passed_over_ ? cycle_.stage >= life_stage::running : cycle_.stage == life_stage::backing_off) tell_routers();
+  }
+  /// Adds the actor to the system's `backoff_table`, or removes it from there.
+  void tell_routers() noexcept;
   [[nodiscard]] bool has_lost_lease() const;
   [[nodiscard]] bool may_renew() const;
   /// True if a graceful stop must still wait for coroutines or callbacks.
@@ -128,6 +133,7 @@ class life_driver {
   const std::unique_ptr<handoff_hooks> handoff_hooks_;
   const std::string_view actor_type_;
   life_cycle cycle_;
+  bool is_passed_over_{false};  // the actor is in the `backoff_table`
   // Set for `stop_order::now`. The actor checks this flag between messages, so it stops without handling its queued
   // messages.
   std::atomic<bool> must_stop_now_{false};

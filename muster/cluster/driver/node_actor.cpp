@@ -15,6 +15,7 @@
 #include "muster/cluster/guests/gateway.hpp"
 #include "muster/cluster/identity.hpp"
 #include "muster/cluster/join_guard.hpp"
+#include "muster/cluster/messaging/backoffs.hpp"
 #include "muster/cluster/messaging/lost_messages.hpp"
 #include "muster/cluster/wire/path_messages.hpp"
 
@@ -414,6 +415,7 @@ void node_actor::publish(context& self, ready& effects) {
     state_->members.with([&](auto& snapshot) { snapshot = members_; });
   }
   if (!effects.news.empty()) {
+    record_backoffs(*system_.kernel(), effects.news);
     // Iterate over a copy, because an observer may remove itself or others during the call.
     const auto observers = observers_;
     for (const auto& observer : observers) {

@@ -6,6 +6,7 @@
 #include "muster/actor/kernel/cell.hpp"
 #include "muster/actor/kernel/rejection.hpp"
 #include "muster/cluster/guests/gateway.hpp"
+#include "muster/cluster/messaging/backoffs.hpp"
 #include "muster/cluster/messaging/buffer_cache.hpp"
 #include "muster/cluster/messaging/peer_link.hpp"
 #include "muster/cluster/node_names.hpp"
@@ -92,6 +93,17 @@ void route::stop(const actor_address& address, stop_when when) {
   if (!link || address.path.size() > path_bytes_max) return;
   const std::array content{static_cast<std::uint8_t>(when)};
   link->send_notice({address.path, address.incarnation.value(), link_notice::stop}, content);
+}
+
+void route::announce_backoff(const actor_address& actor, bool waits) {
+  // Leave out the entities, and stop at a limit, so that mass failures do not displace the program's registrations.
+  constexpr std::size_t listed_max = 30'000;
+  const auto kernel = state_->kernel.lock();
+  if (!kernel || !actor.path.starts_with("/user/") || (waits && kernel->backoffs.size() > listed_max)) return;
+  const gossip::entry entry{gossip::shared_text{actor.path}, actor.incarnation.value(), {}};
+  (void)state_->inbox.tell(node_input::change_registrations{[entry, waits](registrations& own) {
+    waits ? void(own.add(backoff_key, entry)) : void(own.remove(backoff_key, entry));
+  }});
 }
 
 void route::begin_leave(std::function<void()> on_done) {

@@ -19,6 +19,7 @@ class route final : public remote_route {
   void watch(const death_watch& watcher) override;
   void unwatch(const death_watch& watcher) override;
   void stop(const actor_address& address, stop_when when) override;
+  void announce_backoff(const actor_address& actor, bool waits) override;
   void begin_leave(std::function<void()> on_done) override;
   void finish_sending(std::function<void()> on_done) override;
 

@@ -5,6 +5,7 @@
 
 #include "muster/actor/conflated_ref.hpp"
 #include "muster/actor/kernel/kernel_state.hpp"
+#include "muster/cluster/messaging/backoffs.hpp"
 
 namespace muster::cluster::guests {
 
@@ -34,6 +35,7 @@ void guest_listeners::publish(const guest_view::effects& effects) {
     notify_lease_holders(/*leave_guard=*/nullptr);
   }
   if (effects.news.empty()) return;
+  record_backoffs(*state_.kernel.lock(), effects.news);
   // Iterate over a copy, because an observer may remove itself during the call.
   for (const auto& observer : std::vector{listeners_.observers})
     call_user_code("reading the registrations", [&] { observer->handle_news(effects.news); });

@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "muster/cluster/identity.hpp"
+#include "muster/cluster/messaging/backoffs.hpp"
 
 namespace muster::cluster::guests {
 namespace {
@@ -23,6 +24,7 @@ gossip::change to_change(const std::string& key, const row& changed, bool is_rem
 guest_view::guest_view(actor_node self) {
   snapshot_.self = std::move(self);
   snapshot_.view = view_state::gathering;
+  keys_.try_emplace(std::string{backoff_key});  // it is not in `key_order_`, so the guest never drops it
 }
 
 // --- requests ---
