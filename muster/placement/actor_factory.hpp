@@ -8,6 +8,7 @@
 
 #include "muster/actor/actor.hpp"
 #include "muster/placement/erased_message.hpp"
+#include "muster/placement/stop_notice.hpp"
 
 namespace muster::placement {
 
@@ -28,6 +29,8 @@ struct actor_factory {
       make_cell;
   /// Restores the type of a message from the mailbox, and passes the message to the actor.
   erased_message::deliver_function deliver{nullptr};
+  /// Passes a `stop_notice` to the actor, if it accepts that message. Call it in the actor's turn.
+  void (*notify)(actor_kernel::cell& actor){nullptr};
 };
 
 /// Creates the instances of the actor class for one key: one at the start, and one at each restart. This object is
@@ -64,7 +67,13 @@ template <typename T, actor_class A, typename Make>
     return boost::intrusive_ptr<actor_kernel::cell>{
         new actor_kernel::typed_cell<actor_message>{std::move(args), std::move(factory)}};
   };
-  return {std::move(make_cell), &deliver_as<actor_kernel::with_calls<T>, actor_message>};
+  const auto notify = []([[maybe_unused]] actor_kernel::cell& actor) {
+    if constexpr (actor_kernel::accepts_message<actor_message, stop_notice>) {
+      static_cast<actor_kernel::typed_cell<actor_message>&>(actor).receive(
+          actor_kernel::widen<actor_message>(stop_notice{}));
+    }
+  };
+  return {std::move(make_cell), &deliver_as<actor_kernel::with_calls<T>, actor_message>, notify};
 }
 
 }  // namespace muster::placement

@@ -50,7 +50,7 @@ std::optional<actor_kernel::tell_outcome> local_actors::deliver(const key_endpoi
     }
     if (!start(to.slot(), to.key(), stay)) return actor_kernel::tell_outcome::stopped;
     found = actors.find(to.key());
-  } else if (found->second.is_stopping || found->second.actor->is_stopped()) {
+  } else if (found->second.is_overdue || found->second.actor->is_stopped()) {
     return std::nullopt;
   }
   found->second.idle_sweeps = 0;
@@ -71,7 +71,7 @@ actor_kernel::endpoint_ptr local_actors::start(std::size_t slot, std::string_vie
   args->run_lease = lease_;
   args->history = history_;
   args->metrics = setup_.metrics;
-  args->rules = std::make_unique<handoff_policy>(setup_.kind);
+  args->rules = std::make_unique<handoff_policy>(setup_, factory_);
   auto& rules = static_cast<handoff_policy&>(*args->rules);
   const auto new_cell = factory_.make_cell(*std::move(args), key, region_);
   if (!actor_kernel::add_and_start(new_cell, /*parent=*/nullptr)) return nullptr;
@@ -141,7 +141,6 @@ void local_actors::advance_leaving(std::size_t slot) {
     const instant since =
         std::max(leaving_since_[slot], has_successor_ ? actor_entry.rules.last_begun_at() : instant::min());
     if (now - since < setup_.options.handover_timeout || std::exchange(actor_entry.is_overdue, true)) continue;
-    actor_entry.is_stopping = true;
     actor_entry.actor->life().order_stop(actor_kernel::stop_order::without_waiting);
   }
 }
@@ -151,7 +150,7 @@ void local_actors::list_leaving(std::size_t slot, std::vector<kept_key>& keys) {
   const bool may_serve = has_time(slot);
   for (const auto& [key, actor_entry] : by_slot_[slot]) {
     if (!actor_entry.is_leaving()) continue;
-    const bool serves = may_serve && !actor_entry.is_stopping;
+    const bool serves = may_serve && !actor_entry.is_overdue;
     keys.push_back({hash_of(setup_.kind, key), serves ? actor_entry.rules.needed_depth() : std::uint8_t{0}});
   }
 }
@@ -164,11 +163,8 @@ void local_actors::stop_stalled(std::size_t slot, const actor_kernel::stop_sched
 
 void local_actors::stop_idle(std::size_t slot) {
   for (auto& [key, actor_entry] : by_slot_[slot]) {
-    if (actor_entry.is_stopping || actor_entry.is_leaving() || ++actor_entry.idle_sweeps <= sweeps_per_timeout) {
-      continue;
-    }
-    actor_entry.is_stopping = true;
-    actor_entry.actor->handle_stop(stop_when::drained);
+    if (actor_entry.is_leaving() || actor_entry.idle_sweeps > sweeps_per_timeout) continue;
+    if (++actor_entry.idle_sweeps > sweeps_per_timeout) actor_entry.rules.handle_idle(*actor_entry.actor);
   }
 }
 

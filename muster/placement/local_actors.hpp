@@ -78,8 +78,7 @@ class local_actors {
     boost::intrusive_ptr<actor_kernel::cell> actor;
     handoff_policy& rules;        // owned by `actor`
     std::uint8_t idle_sweeps{0};  // the calls of `stop_idle` since the last message
-    bool is_stopping{false};      // the actor accepts no more messages
-    bool is_overdue{false};       // the actor's handoff has exceeded `handover_timeout`
+    bool is_overdue{false};       // the actor's handoff has exceeded `handover_timeout`, so it accepts no more messages
 
     [[nodiscard]] bool is_leaving() const noexcept { return rules.current() != handoff_policy::stage::stays; }
   };

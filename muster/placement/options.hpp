@@ -28,8 +28,8 @@ struct placement_options {
   /// A message that has waited this long becomes a dead letter, unless its actor is still leaving a node. A guest's
   /// message also keeps waiting on its proxy while another node owns its key.
   duration waiting_timeout{std::chrono::seconds{30}};
-  /// How long a handoff waits for each coroutine. If no other host takes over, it is also how long the actors of a
-  /// leaving node may handle their queued messages.
+  /// How long a handoff waits for each coroutine, and any stop for the handler of the `stop_notice`. If no other host
+  /// takes over, it is also how long the actors of a leaving node may handle their queued messages.
   duration handover_timeout{std::chrono::seconds{5}};
 
   /// An entity stops after this time without a message, or up to 25% later. Singletons have no idle timeout.

@@ -32,6 +32,9 @@ class handoff_hooks {
   virtual void handle_progress(cell& actor) = 0;
   /// If true, the actor does not restart, and stops as soon as it has nothing to do.
   [[nodiscard]] virtual bool winds_down() const noexcept = 0;
+  /// Called when the actor winds down and has nothing to do. Returns true if it has given the instance a last message,
+  /// whose exceptions it propagates. Otherwise the actor stops.
+  [[nodiscard]] virtual bool try_notify(cell& actor) = 0;
   /// True if the stopping actor should start a new instance when messages for its singleton or entity are still queued.
   [[nodiscard]] virtual bool renews(const cell& actor) const noexcept = 0;
   /// Called in order for each message that no instance will handle. A message left in `item` becomes a dead letter.

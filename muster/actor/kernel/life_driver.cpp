@@ -343,7 +343,9 @@ bool life_driver::try_end_backoff(std::uint64_t timer_number) noexcept {
 
 bool life_driver::try_wind_up() noexcept {
   if (!handoff_hooks_->winds_down() || cycle_.is_ending() || has_open_work()) return false;
-  apply(life_event::halt);
+  run_supervised(stop_operation, [this] {
+    if (!handoff_hooks_->try_notify(owner_)) apply(life_event::halt);
+  });
   return true;
 }
 
