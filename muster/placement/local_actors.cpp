@@ -20,7 +20,7 @@ local_actors::local_actors(const region_setup& setup, actor_factory factory, act
       factory_{std::move(factory)},
       region_{std::move(region)},
       by_slot_(slot_count(setup.kind)),
-      leaving_since_(by_slot_.size()) {}
+      handoffs_(by_slot_.size()) {}
 
 bool local_actors::has_lease() const { return lease_ && !lease_->has_expired(setup_.kernel->executor()); }
 
@@ -80,8 +80,8 @@ actor_kernel::endpoint_ptr local_actors::start(std::size_t slot, std::string_vie
   if (stay == handoff_stage::stays) {
     all_leaving_.reset(slot);
   } else if (const instant now = setup_.kernel->executor().now();
-             now - leaving_since_[slot] >= setup_.options.handover_timeout) {
-    leaving_since_[slot] = now;
+             now - handoffs_[slot].since >= setup_.options.handover_timeout) {
+    handoffs_[slot].since = now;
   }
   ++size_;
   return new_cell;
@@ -108,9 +108,7 @@ local_actors::remains local_actors::handle_ended(const actor_ended& notice) {
 bool local_actors::stop_all(std::size_t slot) {
   if (!all_leaving_[slot]) {
     all_leaving_.set(slot);
-    leaving_since_[slot] = setup_.kernel->executor().now();
-    const handoff_policy::stage first = leaving_stage(slot);
-    for (auto& [key, actor_entry] : by_slot_[slot]) actor_entry.rules.advance(*actor_entry.actor, first);
+    handoffs_[slot] = {.since = setup_.kernel->executor().now()};
   }
   advance_leaving(slot);
   return by_slot_[slot].empty();
@@ -119,29 +117,36 @@ bool local_actors::stop_all(std::size_t slot) {
 bool local_actors::has_time(std::size_t slot) const {
   // Take no more messages in the last fifth of the timeout, because a request that began then could be cancelled
   // midway.
-  return setup_.kernel->executor().now() - leaving_since_[slot] < setup_.options.handover_timeout / 5 * 4;
+  return setup_.kernel->executor().now() - handoffs_[slot].since < setup_.options.handover_timeout / 5 * 4;
 }
 
 handoff_policy::stage local_actors::leaving_stage(std::size_t slot) const {
   using enum handoff_policy::stage;
   if (!has_successor_) return finishes;
   if (!has_time(slot)) return closes;
-  return setup_.kernel->executor().now() - leaving_since_[slot] < backlog_time ? moves : hands_over;
+  return setup_.kernel->executor().now() - handoffs_[slot].since < backlog_time ? moves : hands_over;
 }
 
 void local_actors::advance_leaving(std::size_t slot) {
   if (by_slot_[slot].empty()) return;
   const instant now = setup_.kernel->executor().now();
   const handoff_policy::stage due = leaving_stage(slot);
+  slot_handoff& handoff = handoffs_[slot];
+  // This function is called whenever some actors have ended, so it must not visit the remaining ones each time.
+  if (std::exchange(handoff.stage, due) == due && now < handoff.next_deadline) return;
+  handoff.next_deadline = actor_kernel::deadline_after(now, setup_.options.handover_timeout);
+  handoff_checks_ += by_slot_[slot].size();
   for (auto& [key, actor_entry] : by_slot_[slot]) {
-    if (!actor_entry.is_leaving()) continue;
+    if (!all_leaving_[slot] && !actor_entry.is_leaving()) continue;
     actor_entry.rules.advance(*actor_entry.actor, due);
     // If another host takes over, count the timeout anew whenever the actor begins a message for its key, so that each
     // coroutine gets the full `handover_timeout`.
-    const instant since =
-        std::max(leaving_since_[slot], has_successor_ ? actor_entry.rules.last_begun_at() : instant::min());
-    if (now - since < setup_.options.handover_timeout || std::exchange(actor_entry.is_overdue, true)) continue;
-    actor_entry.actor->life().order_stop(actor_kernel::stop_order::without_waiting);
+    const instant since = std::max(handoff.since, has_successor_ ? actor_entry.rules.last_begun_at() : instant::min());
+    if (const instant deadline = actor_kernel::deadline_after(since, setup_.options.handover_timeout); now < deadline) {
+      handoff.next_deadline = std::min(handoff.next_deadline, deadline);
+    } else if (!std::exchange(actor_entry.is_overdue, true)) {
+      actor_entry.actor->life().order_stop(actor_kernel::stop_order::without_waiting);
+    }
   }
 }
 

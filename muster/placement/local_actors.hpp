@@ -72,6 +72,8 @@ class local_actors {
   [[nodiscard]] std::size_t size_of(std::size_t slot) const noexcept { return by_slot_[slot].size(); }
   /// The total number of coroutines that forced stops have destroyed. An actor's coroutines count once it has ended.
   [[nodiscard]] std::uint64_t lost_coroutines() const noexcept { return lost_coroutines_; }
+  /// How often the handoffs have checked an actor for its stage and deadline, in total. It is a measure of their cost.
+  [[nodiscard]] std::uint64_t handoff_checks() const noexcept { return handoff_checks_; }
 
  private:
   struct entry {
@@ -81,6 +83,14 @@ class local_actors {
     bool is_overdue{false};       // the actor's handoff has exceeded `handover_timeout`, so it accepts no more messages
 
     [[nodiscard]] bool is_leaving() const noexcept { return rules.current() != handoff_policy::stage::stays; }
+  };
+
+  /// The handoff of one slot's actors.
+  struct slot_handoff {
+    instant since{};  // when its actors began to leave
+    // `advance_leaving` need not visit the actors again until the stage differs from `stage`, or this time has come.
+    instant next_deadline{};
+    handoff_policy::stage stage{handoff_policy::stage::stays};
   };
 
   [[nodiscard]] bool is_too_late_to_start(const actor_kernel::envelope& item) const;
@@ -97,10 +107,11 @@ class local_actors {
   std::shared_ptr<const actor_kernel::lease> lease_;
   std::vector<std::map<std::string_view, entry>> by_slot_;  // the keys point into the actors' paths
   slot_set all_leaving_;                                    // slots in which every actor is leaving
-  std::vector<instant> leaving_since_;                      // for each slot, when its actors began to leave
+  std::vector<slot_handoff> handoffs_;                      // for each slot
   bool has_successor_{false};
   std::size_t size_{0};
   std::uint64_t lost_coroutines_{0};
+  std::uint64_t handoff_checks_{0};
 };
 
 }  // namespace muster::placement

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "muster/actor/coroutine.hpp"
 #include "muster/actor/test_system.hpp"
 
 namespace muster::placement {
@@ -42,6 +43,31 @@ TEST(an_expired_lease, stops_an_actor_and_its_child_before_any_timer_or_ask_call
   process.advance(std::chrono::seconds{5});
   EXPECT_EQ(calls, 1) << "only the ask's request reached the child before the lease expired";
   EXPECT_EQ(process.system.actor_count(), 0U);
+}
+
+TEST(a_handoff, does_not_check_the_remaining_actors_again_whenever_one_has_ended) {
+  struct sleeper final : actor<int> {
+    void on_start(context& self) override { co_await self.sleep(std::chrono::hours{1}); }
+    void receive(context&, int) override {}
+  };
+  muster::testing::test_system process;
+  region_setup setup;
+  setup.kernel = process.system.kernel();
+  setup.kind = layout::entities;
+  const auto make = [](const std::string&) { return std::make_unique<sleeper>(); };
+  local_actors actors{setup, make_factory<int, sleeper>(make), /*region=*/{}};
+  const auto lease = std::make_shared<actor_kernel::lease>();
+  lease->set_expiry(instant_never);
+  actors.set_lease(lease);
+  actors.set_has_successor(true);
+  constexpr std::size_t count = 100;
+  for (std::size_t key = 0; key < count; ++key) ASSERT_TRUE(actors.start(/*slot=*/0, std::to_string(key)));
+  for (int call = 0; call < 600; ++call) {
+    EXPECT_FALSE(actors.stop_all(/*slot=*/0));
+    process.advance(std::chrono::milliseconds{10});
+  }
+  EXPECT_EQ(process.system.actor_count(), 0U) << "the handover timeout has stopped them";
+  EXPECT_EQ(actors.handoff_checks(), 4 * count) << "once for each of three stages, and once at the deadline";
 }
 
 }  // namespace
