@@ -204,6 +204,10 @@ code ~ /std::(jthread|thread|async)[^A-Za-z0-9_]/ && code !~ /std::thread::id/ &
     report(FNR, "threads are made in os/ only; a core is owned by one strand.")
 }
 
+code ~ /std::(async\(|j?thread[({])|pthread_create/ && !is_test && FILENAME ~ /^(muster|apps)\// {
+    report(FNR, "start a thread with os::start_thread, which blocks signals and names the limit if it fails.")
+}
+
 code ~ /Ice::(Communicator|CommunicatorPtr|ObjectAdapter|ObjectAdapterPtr|Connection|ConnectionPtr|Current|initialize)[^A-Za-z0-9_]/ && !(folder in runtime_folders) {
     report(FNR, "communicators, connections and dispatch stay in muster/ice.")
 }

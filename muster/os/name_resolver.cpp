@@ -13,7 +13,6 @@
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <system_error>
 #include <thread>
 #include <utility>
 
@@ -110,21 +109,19 @@ struct name_table {
 
   bool start_thread(const std::string& host) {
     if (running_count >= running_lookups_max) return false;
-    try {
-      const scoped_signal_block signal_block;
-      std::thread thread{[this, host] { run_lookup(host); }};
-      set_name(thread, "names");
-      thread.detach();
-    } catch (const std::system_error&) {
-      return false;
-    }
+    auto thread = try_start_thread("names", [this, host] { run_lookup(host); });
+    if (!thread) return false;
+    thread->detach();
     ++running_count;
     return true;
   }
 
   void run_lookup(const std::string& host) {
     // getaddrinfo(3) has no timeout, so it runs on a second thread, or on this one if no other can be started.
-    auto answer = std::async(std::launch::async | std::launch::deferred, query, host);
+    std::packaged_task lookup{[&] { return query(host); }};
+    auto answer = lookup.get_future();
+    const auto thread = try_start_thread<std::jthread>("names", std::ref(lookup));
+    if (!thread) lookup();
     const auto takes_over = [&](duration limit) { return answer.wait_for(limit) == std::future_status::timeout; };
     if (takes_over(name_resolver::refresh_timeout)) {
       answer_from_memory(host);
@@ -220,7 +217,8 @@ name_resolver::~name_resolver() {
 void name_resolver::resolve(const std::string& host, const handler& on_done) {
   if (is_numeric_host(host)) return on_done(query(host));
   if (process_names().request(host, {this, /*takes_last_addresses=*/true, on_done})) return;
-  on_done(failure_of(host, "too many lookups are running, or no thread can be started"));
+  on_done(failure_of(
+      host, fmt::format("too many lookups are running, or no thread can start; if so, {}", thread_limit_advice)));
 }
 
 bool name_resolver::look_up(const std::string& host, callback on_done) {

@@ -47,8 +47,6 @@ class scoped_signal_block {
   sigset_t old_mask_{};
 };
 
-inline void set_name(std::thread& thread, const char* name) { pthread_setname_np(thread.native_handle(), name); }
-
 /// If a thread sets this, `start_thread` calls it there before it throws. A daemon uses it to exit without running the
 /// destructors of its half-built parts, whose other threads are already at work.
 inline thread_local std::function<void(const error&)> on_thread_refused;
