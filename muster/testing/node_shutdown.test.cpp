@@ -127,6 +127,48 @@ TEST_F(a_nodes_shutdown, waits_for_a_long_poll_only_until_its_deadline) {
   EXPECT_LT(length_, 4s);
 }
 
+TEST_F(a_nodes_shutdown, does_not_wait_for_stalled_coroutines_whose_callers_have_timed_out) {
+  std::vector<promise<int>> waiting;
+  host("a").offer(prices, {.coroutines_max = 2}, [&](auto& self, quote) -> awaitable<int> {
+    auto news = waiting.emplace_back(self).get_awaitable();
+    co_await news;
+    notes_.emplace_back("resumed");
+    co_return 1;
+  });
+  for (const auto* const caller : {"a", "b"})
+    EXPECT_FALSE(nodes_.wait_for(host(caller).service(prices).ask(quote{}, 2s)));
+  // This actor fulfils the promises after their coroutines have been destroyed.
+  const auto late = host("a").spawn<int>("late", [&](auto& self, int) -> awaitable<void> {
+    auto pause = self.sleep(1500ms);
+    co_await pause;
+    waiting.clear();
+  });
+  late.tell(0);
+  EXPECT_EQ(shut_down(), "");
+  EXPECT_THAT(notes_, ElementsAre());
+}
+
+TEST_F(a_nodes_shutdown, finishes_a_handler_that_makes_progress_although_its_caller_has_timed_out) {
+  host("a").offer(prices, [this](auto& self, quote) -> awaitable<int> {
+    auto write = self.sleep(4s);
+    co_await write;
+    notes_.emplace_back("written");
+    co_return 1;
+  });
+  EXPECT_FALSE(nodes_.wait_for(host("b").service(prices).ask(quote{}, 2s)));
+  EXPECT_EQ(shut_down(), "");
+  EXPECT_THAT(notes_, ElementsAre("written"));
+}
+
+TEST_F(a_nodes_shutdown, does_not_succeed_with_a_destroyed_coroutine) {
+  const auto sleeper = host("a").spawn<int>("sleeper", [](auto& self, int) -> awaitable<void> {
+    auto pause = self.sleep(1h);
+    co_await pause;
+  });
+  sleeper.tell(0);
+  EXPECT_THAT(host("a").finish().error().message, HasSubstr("coroutines and blocking calls: 1)"));
+}
+
 TEST_F(a_nodes_shutdown, does_not_succeed_with_an_unanswered_request) {
   host("a").offer(prices, host("a").spawn<ticker>("ticker"));
   (void)host("b").service(prices).ask(quote{}, 1h);

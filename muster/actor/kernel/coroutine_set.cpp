@@ -79,6 +79,16 @@ std::size_t coroutine_set::destroy_all() noexcept {
   return count;
 }
 
+void coroutine_set::destroy_if_expired(const stop_schedule& times, instant now) noexcept {
+  const auto has_expired = [&](const entry& each) {
+    return each.context.request && each.context.request->time.deadline <= now;
+  };
+  if (!std::ranges::all_of(entries_, has_expired) || !has_stalled(times, now)) return;
+  // The actor lives on, so the awaited work may still end.
+  for (const entry& each : entries_) each.awaited->forget_waiters();
+  destroy_all();
+}
+
 void coroutine_set::handle_exception(std::exception_ptr exception) noexcept {
   if (!exception_) exception_ = std::move(exception);
 }

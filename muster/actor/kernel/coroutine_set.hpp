@@ -32,7 +32,7 @@ class coroutine_set {
     std::coroutine_handle<> frame{};         ///< set when the coroutine waits
     const message_type* operation{nullptr};  ///< for the log: what the actor was doing when the coroutine began
     work_context context{};
-    const work_state* awaited{nullptr};           ///< valid while the coroutine waits
+    work_state* awaited{nullptr};                 ///< valid while the coroutine waits
     std::vector<std::shared_ptr<void>> tokens{};  ///< released when the coroutine ends; see `hold_until_ended`
   };
   using position = std::list<entry>::iterator;
@@ -54,6 +54,9 @@ class coroutine_set {
   [[nodiscard]] bool has_stalled(const stop_schedule& times, instant now) const noexcept;
   /// Destroys all coroutines, and returns their number.
   std::size_t destroy_all() noexcept;
+  /// Destroys all coroutines if each has stalled, and works on a request whose deadline has passed. A coroutine that
+  /// makes progress is left to finish, because it may be in the middle of a change.
+  void destroy_if_expired(const stop_schedule& times, instant now) noexcept;
   /// Keeps a copy of `token` until all coroutines that exist now have ended, so that its destructor can signal their
   /// end.
   void hold_until_ended(const std::shared_ptr<void>& token) {

@@ -253,7 +253,9 @@ void kernel_state::prepare_and_leave(std::optional<duration> timeout) {
   });
   has_prepared_ = true;
   executor_.notify();
+  cancel_expired_requests(*this, times);
   auto drain_and_stop = [self = shared_from_this(), times] {
+    cancel_expired_requests(*self, times);  // those that have arrived meanwhile
     drain_work(self, times, placed_actors::left_out, [self, times] { self->stop_user_actors(times); });
   };
   if (const auto cluster_route = route()) return cluster_route->begin_leave(std::move(drain_and_stop));

@@ -1,5 +1,6 @@
 #include "muster/actor/kernel/work_drain.hpp"
 
+#include <algorithm>
 #include <atomic>
 #include <ranges>
 #include <utility>
@@ -65,6 +66,15 @@ class round_signal final : public envelope {
   const std::shared_ptr<drain_round> round_;
   const bool waits_;
 };
+
+std::unique_ptr<envelope> expiry_check(const stop_schedule& times) {
+  return make_signal(lane::overtakes, [times](cell& actor) {
+    if (!actor.instance().has_open_coroutines()) return;
+    actor.instance().coroutines().destroy_if_expired(times, actor.now());
+    actor.instance().set_timer(std::max(times.stall_time / 10, poll_interval), /*period=*/duration{0},
+                               expiry_check(times));
+  });
+}
 
 /// Logs the actors of this system that still owe an answer when the wait ends, and returns the number of requests.
 std::size_t report_open_requests(kernel_state& kernel, const stop_schedule& times) {
@@ -182,6 +192,10 @@ void drain_work(const std::shared_ptr<kernel_state>& kernel, const stop_schedule
   if (times.work_drained_by <= kernel->executor().now()) return kernel->handle_cut_off();
   (void)spawn_class_at<drainer>({.kernel = kernel, .tree_level = cell::level::system}, {.is_brief = true}, "settler",
                                 std::move(scope), times, placed);
+}
+
+void cancel_expired_requests(const kernel_state& kernel, const stop_schedule& times) {
+  for (const auto& active : kernel.active_user_actors(placed_actors::included)) active->signal(expiry_check(times));
 }
 
 std::string list_of_paths(const std::multiset<std::string>& paths) {

@@ -25,6 +25,10 @@ enum class placed_actors : std::uint8_t { left_out, included };
 void drain_work(const std::shared_ptr<kernel_state>& kernel, const stop_schedule& times, placed_actors placed,
                 std::function<void()> on_done);
 
+/// Makes the user actors that have coroutines destroy them as soon as all of them have stalled and their callers have
+/// timed out. Only a shutdown may do this.
+void cancel_expired_requests(const kernel_state& kernel, const stop_schedule& times);
+
 /// Lists the first ten different paths, for a message.
 [[nodiscard]] std::string list_of_paths(const std::multiset<std::string>& paths);
 

@@ -37,6 +37,7 @@ class work_state {
     waiter->context.trace.swap(owner_->work().trace);
     waiters_.push_back(waiter);
   }
+  void forget_waiters() noexcept { waiters_.clear(); }
   /// True if this work has stalled (see `stop_schedule`), so that a graceful stop waits for it only until
   /// `times.stall_deadline`. Always true if the work is a coroutine, because what that coroutine awaits is checked
   /// separately.
