@@ -213,6 +213,15 @@ bool host_majority::take_heartbeat(instant now) noexcept {
   return true;
 }
 
+bool host_majority::awaits_new_hosts(instant now) const {
+  if (agreed().number == 0 || changed_at_ + lease_time() / heartbeats_per_lease <= now) return false;
+  return std::ranges::any_of(peers_, [&](const auto& entry) {
+    const auto& [node, other] = entry;
+    const bool is_accepted = agreed().hosts.contains(node) && other.ballot.sets.front().hosts.contains(node);
+    return other.lost_at == instant_never && other.ballot.is_candidate && !is_accepted;
+  });
+}
+
 std::vector<std::string> host_majority::lost_names() const {
   std::vector<std::string> names;
   for (const actor_node& host : voters()) {

@@ -45,6 +45,9 @@ class host_majority {
   [[nodiscard]] instant lease_expiry() const noexcept { return lease_expiry_; }
   /// True if a lost host may still be running actors, so that this node must not take over any.
   [[nodiscard]] bool has_lost_hosts() const { return !lost_names().empty(); }
+  /// True for a moment after a change of the hosts, while a candidate is about to become one. An actor that started now
+  /// might have to move to that candidate at once.
+  [[nodiscard]] bool awaits_new_hosts(instant now) const;
   /// The lost nodes that the agreed hosts do without. Such a node has no lease, even if it is a reachable member.
   [[nodiscard]] std::set<actor_node> excluded() const;
   /// If this node's side has no majority, says why and what an operator can do. Otherwise returns an empty string.

@@ -317,7 +317,8 @@ void region_actor::apply_majority(instant now) {
   if (auto excluded = majority_.excluded(); std::exchange(excluded_, excluded) != excluded) update_peers();
   set_actors_lease(majority_.lease_expiry(), now);
   using enum ownership::permit;
-  core_.set_permit(!actors_lease_ ? none : majority_.has_lost_hosts() ? keep : open);
+  const bool must_wait = majority_.has_lost_hosts() || majority_.awaits_new_hosts(now);
+  core_.set_permit(!actors_lease_ ? none : must_wait ? keep : open);
   core_.set_ballot(majority_.ballot());
   obstacle_.outage = majority_.outage(setup_.name, now);
   dispatcher_->set_outage(obstacle_.outage);
