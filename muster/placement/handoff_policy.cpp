@@ -28,6 +28,7 @@ void handoff_policy::advance(actor_kernel::cell& actor, stage next) {
 }
 
 void handoff_policy::handle_idle(actor_kernel::cell& actor) {
+  is_awaited_ = false;
   actor.signal(make_signal(actor_kernel::lane::in_order, [this](const actor_kernel::cell&) { is_idle_ = true; }));
 }
 
@@ -84,12 +85,13 @@ bool handoff_policy::try_notify(actor_kernel::cell& actor) {
   using namespace actor_kernel;
   if (!actor.life().cycle().takes_messages() || std::exchange(is_notified_, true)) return false;
   last_begun_at_ = actor.now();
-  // `local_actors` enforces the deadline only in a handoff.
+  // `local_actors` enforces the deadline only in a handoff. An idle stop has none until a message waits for it.
   const auto give_up = [this](cell& late) {
+    if (!is_awaited_) return;
     count_lost_coroutines(late.instance().coroutines().size());
     late.life().quit();
   };
-  if (is_idle_) actor.instance().set_timer(timeout_, /*period=*/duration{0}, make_signal(lane::overtakes, give_up));
+  if (is_idle_) actor.instance().set_timer(timeout_, /*period=*/timeout_, make_signal(lane::overtakes, give_up));
   notify_(actor);
   return true;
 }

@@ -41,6 +41,8 @@ class handoff_policy final : public actor_kernel::handoff_hooks {
   void advance(actor_kernel::cell& actor, stage next);
   /// Makes the actor stop as soon as it has no work, unless a message for its key arrives first.
   void handle_idle(actor_kernel::cell& actor);
+  /// Records that a message for the key has arrived since `handle_idle`.
+  void handle_awaited() noexcept { is_awaited_ = true; }
   /// The minimum nesting depth of the asks that the actor must still serve, because its coroutines may be waiting for
   /// them. 0 means none; see also `kept_key::all_messages`.
   [[nodiscard]] std::uint8_t needed_depth() const noexcept {
@@ -76,6 +78,7 @@ class handoff_policy final : public actor_kernel::handoff_hooks {
   std::atomic<stage> stage_{stage::stays};
   std::atomic<std::uint8_t> depth_min_{0};
   std::atomic<bool> needs_all_{false};  // the actor handles all messages as usual; see `watch_promises`
+  std::atomic<bool> is_awaited_{false};
   bool watches_promises_{false};
   bool has_stalled_{false};  // the handoff has waited long enough to suspect a long poll
   bool is_notified_{false};  // the current instance has got its `stop_notice`

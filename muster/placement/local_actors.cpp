@@ -53,7 +53,7 @@ std::optional<actor_kernel::tell_outcome> local_actors::deliver(const key_endpoi
   } else if (found->second.is_overdue || found->second.actor->is_stopped()) {
     return std::nullopt;
   }
-  found->second.idle_sweeps = 0;
+  if (std::exchange(found->second.idle_sweeps, 0) > sweeps_per_timeout) found->second.rules.handle_awaited();
   const auto outcome = found->second.actor->offer(item);
   if (stay == handoff_stage::leaves) found->second.rules.advance(*found->second.actor, leaving_stage(to.slot()));
   // The actor may have stopped since the check above. Then the message must wait for the key's next actor.

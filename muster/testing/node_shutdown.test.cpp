@@ -216,5 +216,25 @@ TEST_F(a_nodes_shutdown, does_not_fail_for_timers_earlier_dead_letters_or_farewe
   EXPECT_EQ(nodes_["a"].system.dead_letters().count(), 3U);
 }
 
+TEST_F(a_nodes_shutdown, does_not_report_success_if_it_drops_the_messages_that_wait_for_a_restart) {
+  const auto failing = host("a").system().spawn<int>({.on_failure = {.backoff = 1min, .backoff_max = 1h}},
+                                                     [](int) { throw std::runtime_error{"the store is down"}; });
+  failing.tell(1);
+  failing.tell(2);
+  nodes_.advance(1s);
+  EXPECT_THAT(shut_down(), HasSubstr("dropped work (messages: 1;"));
+}
+
+TEST_F(a_nodes_shutdown, does_not_report_success_if_a_write_in_on_stop_fails) {
+  struct writer : actor_of<int> {
+    void receive(int) {}
+    void on_stop(context& self) override {
+      (void)self.run_blocking([] { throw std::runtime_error{"the disk is full"}; });
+    }
+  };
+  host("a").spawn<writer>("writer");
+  EXPECT_THAT(shut_down(), HasSubstr("dropped work"));
+}
+
 }  // namespace
 }  // namespace muster::node_shutdown_tests

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "muster/actor/coroutine.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
 #include "muster/placement/entities.hpp"
 #include "muster/placement/singleton.hpp"
 #include "muster/routing/topic.hpp"
@@ -46,8 +47,9 @@ using request = std::variant<add, watch_total, delegate>;
 const service_key<save> store_key{"store"};
 
 struct world {
-  enum class saving : std::uint8_t { by_ask, by_blocking_call, by_callback, throws, hangs };
+  enum class saving : std::uint8_t { by_ask, by_blocking_call, by_callback, throws, hangs, slowly };
   saving how{saving::by_ask};
+  std::uint32_t coroutines_max{100};
   int stored{0};
   int instances{0};
   int instances_max{0};
@@ -88,6 +90,7 @@ class counter : public actor_of<add, watch_total, delegate, stop_notice> {
     EXPECT_FALSE(std::exchange(is_notified_, true));
     ++world_.notices;
     co_await self.sleep(world_.how == world::saving::hangs ? duration{24h} : duration{1s});
+    if (world_.how == world::saving::slowly) co_await self.sleep(1min);
     if (world_.how == world::saving::throws) throw std::runtime_error{"as requested"};
     if (world_.how == world::saving::by_ask) {
       (void)co_await self.ask(self.service(store_key), save{total_});
@@ -113,7 +116,7 @@ class stopping_counter : public ::testing::TestWithParam<placed_as> {
   void TearDown() override { EXPECT_EQ(world_.instances_max, 1); }
   void start(const std::vector<std::string>& names, placed_as kind, const testing::simulation_options& settings = {}) {
     const auto program = [this, kind](testing::simulated_node& node) {
-      const placement_options options{.idle_timeout = 20s, .actors = {.coroutines_max = 100}};
+      const placement_options options{.idle_timeout = 20s, .actors = {.coroutines_max = world_.coroutines_max}};
       const service_host host = node;
       const bool is_client = node.name == client_;
       if (is_client) host.offer(store_key, [this](save wanted) { world_.stored = wanted.total; });
@@ -191,6 +194,17 @@ TEST_P(a_placed_actor, finishes_its_writes_when_the_last_host_shuts_down_during_
   const actor_system& system = stop_host();
   EXPECT_TRUE(nodes_->run_until([&] { return system.has_stopped(); }, 8s));
   EXPECT_EQ(world_.stored, 1);
+}
+
+TEST_P(a_placed_actor, does_not_let_the_shutdown_report_success_if_its_notice_fails_or_hangs) {
+  for (const auto how : {world::saving::by_ask, world::saving::throws, world::saving::hangs}) {
+    nodes_.reset();
+    world_ = {.how = how, .host = ""};
+    start({"a", "b", "client"}, GetParam());
+    auto& kernel = *stop_host().kernel();
+    ASSERT_TRUE(kernel.shutdown());
+    EXPECT_EQ(kernel.check_nothing_dropped().has_value(), how == world::saving::by_ask) << static_cast<int>(how);
+  }
 }
 
 TEST_P(a_placed_actor, moves_after_the_handover_timeout_if_its_notice_hangs) {
@@ -281,6 +295,25 @@ TEST_F(an_idle_entity, stops_after_the_handover_timeout_if_its_notice_hangs) {
   world_.how = world::saving::by_ask;
   nodes_->advance(30s);  // the count is logged when the entity has ended
   EXPECT_THAT((*nodes_)["a"].log.values("coroutines_destroyed", "count"), ::testing::ElementsAre("1"));
+}
+
+TEST_F(an_idle_entity, does_not_lose_a_slow_write_while_no_message_waits) {
+  world_.how = world::saving::slowly;
+  await_notice(30s);
+  nodes_->advance(2min);
+  EXPECT_EQ(world_.stored, 1);
+  EXPECT_EQ(world_.instances, 0);
+}
+
+TEST_F(an_idle_entity, that_handles_one_message_at_a_time_also_stops_if_its_notice_hangs) {
+  nodes_.reset();
+  world_ = {.how = world::saving::hangs, .coroutines_max = 1, .host = ""};
+  start({"a", "client"}, placed_as::entity);
+  await_notice(30s);
+  nodes_->advance(1min);
+  counter_.tell(add{2});
+  nodes_->advance(6s);
+  EXPECT_EQ(ask(add{}), 2);
 }
 
 TEST_F(an_idle_entity, is_not_dead_for_good_if_it_waits_past_its_idle_timeout) {

@@ -379,7 +379,8 @@ result<void> kernel_state::check_nothing_dropped() const {
     if (messages == 0 && locked.dropped_count == 0) return {};
     return fail(errc::timed_out,
                 "the shutdown has dropped work (messages: {}; requests, coroutines and blocking calls: {}); end such "
-                "work before the node leaves, or raise shutdown_timeout",
+                "work before the node leaves, look for exceptions in the log, or raise shutdown_timeout and, for "
+                "singletons and entities, handover_timeout",
                 messages, locked.dropped_count);
   });
 }

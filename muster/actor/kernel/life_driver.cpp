@@ -197,6 +197,11 @@ bool life_driver::handle_failure(const message_type& operation, std::string_view
   if (!owner_.measured_key().empty()) line.with("key", owner_.measured_key());
   line.with("message", "the actor threw an exception; fix the cause, or catch the exception in the actor");
   owner_.write(line);
+  // A failure in `on_stop`, or before a `stop_notice` has been handled, loses the actor's last writes.
+  if (cycle_.stage == life_stage::finishing || (handoff_hooks_ && handoff_hooks_->winds_down())) {
+    owner_.shared_kernel()->handle_cut_off();
+    owner_.shared_kernel()->handle_dropped(1);
+  }
   if (is_of_retired || !cycle_.is_alive()) return is_of_retired;
   // During a shutdown, the work that this failure ends counts as dropped.
   if (!restarts || has_open_work()) owner_.shared_kernel()->handle_cut_off();
@@ -316,6 +321,7 @@ void life_driver::start() noexcept {
   });
   if (!cycle_.is_alive()) return;
   has_postponed_messages_.store(false, std::memory_order_relaxed);
+  owner_.intake().handle_progress();  // the request that caused a restart no longer keeps the actor busy
   owner_.inbox_.release(current.used_coroutines());
 }
 

@@ -287,6 +287,22 @@ TEST_F(life_rules, an_exception_that_nobody_awaits_is_logged) {
 
 // --- backoff ---
 
+TEST_F(life_rules, an_actor_is_not_overloaded_for_good_after_a_request_has_caused_its_backoff) {
+  struct divide {
+    using reply = int;
+    int divisor{1};
+  };
+  const auto divider = env_.system.spawn<divide>({.on_failure = {.backoff = 3s}}, [](divide wanted) {
+    if (wanted.divisor == 0) throw std::domain_error{"division by zero"};
+    return 6 / wanted.divisor;
+  });
+  (void)env_.system.ask(divider, divide{0});
+  env_.advance(4s);
+  auto answer = env_.system.ask(divider, divide{2}, 500ms);
+  env_.advance(1ms);
+  EXPECT_EQ(answer.get(), 3);
+}
+
 TEST_F(life_rules, a_backoff_restarts_the_actor_without_a_limit_unless_one_is_set) {
   const scripted::script idle = [](auto&, const std::string&) {};
   const auto unlimited = env_.system.spawn<scripted>({.on_failure = {.backoff = 1ms}}, idle);

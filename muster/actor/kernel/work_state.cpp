@@ -4,6 +4,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "muster/actor/kernel/kernel_state.hpp"
 #include "muster/actor/kernel/signal.hpp"
 #include "muster/actor/kernel/user_exception.hpp"
 
@@ -57,6 +58,8 @@ waiting_call await_and_call([[maybe_unused]] std::shared_ptr<work_state> work, t
 
 work_state::~work_state() {
   if (!exception || is_exception_seen) return;
+  owner_->shared_kernel()->handle_cut_off();
+  owner_->shared_kernel()->handle_dropped(1);
   log_ignored(
       *owner_->shared_kernel(), exception, fmt::format("work of {} that nobody awaited", owner_->path()),
       "a blocking call or a coroutine threw an exception, which was ignored; co_await it, or catch the exception");
