@@ -91,6 +91,7 @@ TEST_F(a_large_key, maps_each_hash_to_the_actor_with_the_highest_rank) {
 TEST_F(a_large_key, lets_least_in_flight_find_a_new_or_a_released_actor_among_busy_ones) {
   const router workers{receptionist_, key_};
   std::vector<std::pair<actor_ref<question>, in_flight>> picks;
+  picks.reserve(count + 5);
   for (std::size_t i = 0; i < count + 5; ++i) picks.push_back(workers.pick_least_in_flight());
   picks[500].second.reset();
   picks.push_back(workers.pick_least_in_flight());

@@ -48,7 +48,10 @@ named_seeds::named_seeds(std::shared_ptr<event_log> log, std::shared_ptr<transpo
       look_up_{std::move(look_up)},
       all_seeds_{std::move(all_seeds)},
       guard_{std::move(guard)} {
-  for (const auto& seed : seed_names) seeds_.emplace(seed.address, name_state{.name = seed});
+  for (auto& seed : seed_names) {
+    auto address = seed.address;
+    seeds_.emplace(std::move(address), name_state{.name = std::move(seed)});
+  }
 }
 
 result<std::string> named_seeds::start(std::shared_ptr<transport_receiver> receiver) {

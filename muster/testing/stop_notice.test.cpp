@@ -190,7 +190,7 @@ TEST_P(a_placed_actor, finishes_its_writes_when_the_only_node_shuts_down) {
 
 TEST_P(a_placed_actor, finishes_its_writes_when_the_last_host_shuts_down_during_a_long_poll) {
   start({"a", "client"}, GetParam());
-  auto poll = begin_poll();
+  (void)begin_poll();
   const actor_system& system = stop_host();
   EXPECT_TRUE(nodes_->run_until([&] { return system.has_stopped(); }, 8s));
   EXPECT_EQ(world_.stored, 1);

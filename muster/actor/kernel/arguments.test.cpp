@@ -15,7 +15,7 @@ namespace {
 /// Keeps its parameter as it is, and reads it for each message. The message `true` makes it restart.
 template <typename Parameter>
 struct reader : actor_of<bool> {
-  reader(std::vector<std::string>* seen_texts, Parameter given) : seen{seen_texts}, text{given} {}
+  reader(std::vector<std::string>* seen_texts, Parameter given) : seen{seen_texts}, text{std::move(given)} {}
   void receive(bool fails) const {
     if (fails) throw std::runtime_error{"restart"};
     seen->emplace_back(text);

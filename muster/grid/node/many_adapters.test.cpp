@@ -8,8 +8,7 @@ namespace {
 using namespace node_protocol;
 
 /// A manually started server that has registered 500 of its 1,000 adapters.
-class starting_server_with_many_adapters : public testing::Test {
- protected:
+struct starting_server_with_many_adapters : testing::Test {
   starting_server_with_many_adapters() {
     auto plan = test_plan(descriptor::activation_mode::manual);
     plan.adapters.clear();

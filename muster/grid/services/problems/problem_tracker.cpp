@@ -156,7 +156,8 @@ void problem_tracker::update_applications(const observed_state& previous, names&
                    [&](auto id, const auto*) { groups.emplace(id); });
   const auto count = [](groups_by_name& index, const std::string& owner, const std::string& group, int step) {
     auto& counts = index[owner];
-    if ((counts[group] += step) == 0) counts.erase(group);
+    counts[group] += step;
+    if (counts[group] == 0) counts.erase(group);
     if (counts.empty()) index.erase(owner);
   };
   const auto count_on_node = [&](const std::string& node, const std::string& group, int step) {
