@@ -39,6 +39,7 @@ using ticket_request = add_item;
 struct cart : muster::actor<add_item> { cart(auto...) {} void receive(context&, add_item) override {} };
 using ticket_office = cart;
 void f(muster::actor_system& system, std::shared_ptr<muster::cluster::node> cluster, int database, std::string reply_to,
+       const muster::node& node,
        muster::receptionist::handle services, muster::cluster_key<ticket_request> ticket_key) {
 """
 # For each header, the code to put before and after its examples so that they compile. In the header, the lines of an

@@ -104,6 +104,11 @@ class AgentsTest(StoredNames):
             Path(self.agent.directory, "data/node/muster", name).unlink()
         self.server.start()
         self.agent.start()
+        if "grid" in lost_files:
+            # The agent could not recognize its grid, so it must not join at an address that DNS has not confirmed.
+            self.wait(lambda: "event=no_replica" in self.agent.log(), "the agent has started, and has not joined")
+            self.assertNotIn("event=session_opened", self.agent.log())
+            self.network.set_name("servers.dns", self.server.machine.host)
         for agent in self.grid.agents:
             # Without a session, an agent would answer from its stored copy of the services.
             self.wait(lambda: "event=session_opened replica=a" in agent.log(), f"{agent.name} has a session")
@@ -115,7 +120,7 @@ class AgentsTest(StoredNames):
     def test_both_start_with_all_their_files(self):
         self.check_that_the_grid_returns()
 
-    def test_the_stored_names_alone_lead_to_the_server(self):
+    def test_the_stored_names_alone_give_the_agent_its_address_but_no_grid_until_dns_returns(self):
         self.check_that_the_grid_returns("address", "grid", "services/grid")
 
     def test_without_names_the_agent_binds_its_last_address_and_calls_the_advertised_one(self):

@@ -24,12 +24,12 @@ class ThreadLimitTest(RunTest):
 
     def limited(self, count):
         # LeakSanitizer needs a thread of its own at the exit.
-        return ["prlimit", f"--nproc={count}:", *self.as_user, "env", "ASAN_OPTIONS=detect_leaks=0"]
+        return [*self.as_user, "prlimit", f"--nproc={count}:", "env", "ASAN_OPTIONS=detect_leaks=0"]
 
     def add_agent(self, *options):
         self.use_own_user()
         self.agent = self.grid.add_server("a", *options)
-        self.agent.program = shutil.copy(MUSTER, self.grid.programs)
+        self.agent.program = shutil.copy(MUSTER, self.folder)
         os.chown(self.agent.directory, self.user, self.user)
 
     def set_limit(self, count):
@@ -77,7 +77,7 @@ class ThreadLimitTest(RunTest):
     @needs_users
     def test_a_program_with_actors_is_not_terminated_without_a_word(self):
         self.use_own_user()
-        program = shutil.copy(Path(MUSTER).with_name("example-workers"), self.grid.programs)
+        program = shutil.copy(Path(MUSTER).with_name("example-workers"), self.folder)
         for count in itertools.count(1):
             with Program(*self.limited(count), program) as started:
                 if started.wait_line(f" listens: |error: .*({ADVICE})", in_errors=True)[1] is None:
