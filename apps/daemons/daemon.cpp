@@ -5,7 +5,10 @@
 #include <atomic>
 #include <csignal>
 #include <cstdlib>
+#include <exception>
 #include <utility>
+
+#include <IceUtil/ThreadException.h>
 
 #include "apps/subcommands.hpp"
 #include "muster/base/release.hpp"
@@ -90,6 +93,24 @@ int run_trial(const daemon_description& description) {
   return 0;
 }
 
+/// `Ice::initialize` calls `std::terminate` if the thread of its resolver cannot start. This reports that as any other
+/// thread that the daemon cannot start.
+void report_ices_missing_thread() {
+  static std::terminate_handler previous = nullptr;
+  if (previous != nullptr) return;
+  previous = std::set_terminate([] {
+    try {
+      if (const auto thrown = std::current_exception()) std::rethrow_exception(thrown);
+    } catch (const IceUtil::ThreadNotStartedException&) {
+      const error cause{errc::limit_exceeded, fmt::format("Ice cannot start a thread; {}", thread_limit_advice)};
+      if (os::on_thread_refused) os::on_thread_refused(cause);
+    } catch (...) {
+      previous();
+    }
+    previous();
+  });
+}
+
 // Runs the daemon once the log is open. Returns the exit status, and writes the reason for a failure to the log or to
 // standard error. `link` connects a forked daemon to its waiting parent process, and is null in the foreground.
 int serve(const daemon_description& description, const os::own_program& program, event_log& log, os::daemon_link* link,
@@ -107,6 +128,7 @@ int serve(const daemon_description& description, const os::own_program& program,
     }
     std::_Exit(fail_start(description.program, cause));
   };
+  report_ices_missing_thread();
   auto listener = os::signal_listener::start({SIGINT, SIGTERM, SIGHUP, SIGUSR2}, [&](int signal) {
     if (signal == SIGHUP && survives_hangup) return process_lifetime.hang_up();
     const auto fit = signal == SIGUSR2 ? examine_successor(description, program, process_lifetime) : result<void>{};
