@@ -1,6 +1,13 @@
 # Compiler cache, linker, sanitizers and warnings. Missing tools are skipped. When Muster is a subproject, the parent
 # project makes these choices and Muster's warnings are off.
 add_library(muster_warnings INTERFACE)
+
+# A libstdc++ that was built for an old glibc, such as conda-forge's, waits by the wall clock even for a steady deadline.
+# All timers would then stall when that clock is set back. The code is inline, so this definition is enough.
+include(CheckCXXSymbolExists)
+check_cxx_symbol_exists(pthread_cond_clockwait pthread.h MUSTER_HAS_CLOCKWAIT)
+add_compile_definitions($<$<BOOL:${MUSTER_HAS_CLOCKWAIT}>:_GLIBCXX_USE_PTHREAD_COND_CLOCKWAIT=1>)
+
 if(NOT PROJECT_IS_TOP_LEVEL)
   target_compile_options(muster_warnings INTERFACE -w)
   return()

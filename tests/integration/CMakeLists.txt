@@ -4,7 +4,7 @@ add_custom_target(integration_programs)
 add_custom_target(default_integration_programs) # those that the tests of tests/default.txt need
 add_dependencies(default_integration_programs muster test_server test_service test_member muster_power_cut)
 add_dependencies(integration_programs default_integration_programs test_filters muster_man_pages
-    currency_filter test_arbiter muster_hung_disk)
+    currency_filter test_arbiter muster_hung_disk muster_stepped_clock)
 file(GLOB clients CONFIGURE_DEPENDS clients/*.cpp)
 
 foreach(file IN LISTS clients)
