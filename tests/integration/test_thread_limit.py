@@ -68,7 +68,7 @@ class ThreadLimitTest(RunTest):
         self.set_limit(1)
         self.agent.consul.register("db-1", Name="db",
                                    Check={"TCP": f"localhost:{listener.getsockname()[1]}", "Interval": "1s"})
-        wait_until(lambda: ADVICE in self.agent.request("GET", "/v1/agent/checks")[2], "the check names the limit")
+        self.agent.wait_log(ADVICE)
         self.assertIn("Resource temporarily unavailable", self.deploy(self.server_xml(PLAIN), status=1))
         self.set_limit(1000)
         self.agent.wait_health({"a/db-1": "passing"}, "db")

@@ -231,7 +231,7 @@ void agent_driver::finish_probe(const services::probe& wanted, const services::p
   if (outcome.is_own_failure && now >= next_own_failure_event_at_) {
     next_own_failure_event_at_ = now + std::chrono::minutes{1};
     ports_.log.write(event{severity::warning, "check_not_run"}.with(
-        "message", "the agent lacks file descriptors or memory to run a health check: " + outcome.output));
+        "message", "the agent lacks file descriptors, threads or memory to run a health check: " + outcome.output));
   }
   core_->handle_probe(wanted, outcome, now);
 }

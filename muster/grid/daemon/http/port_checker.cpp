@@ -82,7 +82,8 @@ class check_attempt : public std::enable_shared_from_this<check_attempt> {
       });
     };
     if (!resolver.look_up(host_, on_done)) {
-      fail_lookup({errc::limit_exceeded, "no thread is left to resolve the host name"});
+      fail_lookup(
+          {errc::limit_exceeded, fmt::format("no thread is left to resolve the host name; {}", thread_limit_advice)});
     }
   }
 
