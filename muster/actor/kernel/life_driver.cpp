@@ -71,6 +71,11 @@ void life_driver::order_stop(stop_order order) {
   // For an immediate stop, set the flag and also queue a signal, because the flag alone would not wake an idle actor.
   if (order == stop_order::now) must_stop_now_.store(true, std::memory_order_relaxed);
   owner_.instance().cancellation().handle_order(order);
+  // The order waits behind a handler that awaits a promise, so start that promise's limit now. A shutdown has its own.
+  const auto limit_handler = [this](cell& actor) {
+    if (cycle_.is_open() && actor.instance().holds_back() && !actor.kernel().is_shutting_down()) limit_drain();
+  };
+  if (order == stop_order::drained) owner_.signal(make_signal(lane::overtakes, limit_handler));
   // A graceful stop lets a restart complete, so that the queued messages are handled. It does not wait for a backoff.
   const bool follows_restart = order == stop_order::drained && supervisor_.rules().backoff == duration{0};
   const lane urgent = order == stop_order::without_waiting ? lane::overtakes : lane::in_order;
@@ -112,8 +117,8 @@ void life_driver::handle_order(stop_order order) {
 // Nothing else ends a callback that always asks again, or a promise whose message never comes.
 void life_driver::limit_drain() {
   const stop_schedule times = owner_.shared_kernel()->stop_times();
-  const auto give_up_on_stalled = [this, times](cell& actor) {
-    cycle_ = cycle_.after(stop_order::overdue);
+  const auto give_up_on_stalled = [this, times, is_draining = !cycle_.is_open()](cell& actor) {
+    if (is_draining) cycle_ = cycle_.after(stop_order::overdue);
     report_lost_work(actor.instance().fail_stalled_promises(times));
   };
   // The timer repeats, because the remaining coroutines may create more promises.

@@ -183,6 +183,16 @@ TEST_F(promise_rules, a_stop_does_not_wait_forever_for_a_promise) {
   EXPECT_EQ(env_.log.values("coroutines_destroyed", "count"), texts{"1"});
 }
 
+TEST_F(promise_rules, a_stop_does_not_hang_behind_the_only_handler_while_that_awaits_a_promise) {
+  const ref waiter =
+      spawn([this](context& self, std::string) -> void { note<void>(co_await kept_.emplace(self).get_awaitable()); });
+  tell(waiter, {"wait"});
+  env_.system.stop(waiter);
+  env_.advance(5s);
+  EXPECT_EQ(notes_, texts{"unavailable"});
+  EXPECT_TRUE(waiter.is_stopped());
+}
+
 TEST_F(promise_rules, a_promise_fails_at_its_timeout) {
   spawn_waiter(2s);
   env_.advance(1999ms);
