@@ -81,7 +81,8 @@ std::size_t coroutine_set::destroy_all() noexcept {
 
 void coroutine_set::destroy_if_expired(const stop_schedule& times, instant now) noexcept {
   const auto has_expired = [&](const entry& each) {
-    return each.context.request && each.context.request->time.deadline <= now;
+    // Work that follows an answer is accepted work, because its caller has not timed out.
+    return each.context.deadline() <= now && !each.context.request->is_answered;
   };
   if (!std::ranges::all_of(entries_, has_expired) || !has_stalled(times, now)) return;
   // The actor lives on, so the awaited work may still end.

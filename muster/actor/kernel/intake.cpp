@@ -94,6 +94,7 @@ void intake::handle_blocking_call() {
 
 duration intake::handle_answered(request_outcome outcome) {
   owner_.work().finish_run(outcome);
+  if (owner_.work().request) owner_.work().request->is_answered = true;
   return admission_.handle_answered(owner_.work(), owner_.executor());
 }
 

@@ -248,6 +248,26 @@ TEST_F(life_rules, a_coroutine_that_a_shutdown_destroys_is_dropped_work) {
   EXPECT_FALSE(env_.system.kernel()->check_nothing_dropped());
 }
 
+template <typename M>
+awaitable<void> write_behind(actor_context<M>& self, actor_ref<question> store, texts* notes) {
+  auto reply = self.ask(store, question{"save"}, 1min);
+  co_await reply;
+  notes->push_back(*reply);
+}
+
+TEST_F(life_rules, a_shutdown_does_not_silently_destroy_the_work_that_follows_an_answer) {
+  const auto shop = env_.system.spawn<price>("", [this](auto& self, price) {
+    (void)write_behind(self, oracle_.ref(), &notes_);
+    return 3;
+  });
+  (void)env_.system.ask(shop, price{}, 1s);
+  env_.advance(2s);
+  env_.system.begin_shutdown();
+  env_.advance(1s);
+  answer(0, "saved");
+  EXPECT_EQ(notes_, texts{"saved"});
+}
+
 TEST_F(life_rules, a_graceful_stop_during_a_restart_does_not_drop_the_queued_messages) {
   spawn_family([](context& self, std::string) -> void { co_await self.sleep(1s); }, restarting());
   tell(descendant_, {"go"});

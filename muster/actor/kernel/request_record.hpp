@@ -53,6 +53,7 @@ class request_record final : public boost::intrusive_ref_counter<request_record>
   const std::uint8_t depth;
   /// Null unless the handler has asked for a stop token.
   std::shared_ptr<request_cancellation> cancellation;
+  bool is_answered{false};  ///< true once the handler has returned its answer, or a promise of it
 
   // The following members collect data for the load shedding (`handler_history`) of the actor that handles the request.
   bool is_judged{false};
