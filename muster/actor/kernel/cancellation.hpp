@@ -26,6 +26,7 @@ class cancellation {
   /// Records that the actor has been asked to stop. A graceful stop spares the requests that have a deadline. Any
   /// thread may call this.
   void handle_order(stop_order order) noexcept;
+  [[nodiscard]] bool has_order() const noexcept { return order_ != stop_order::none; }
   /// Stops the tokens of the instance with this generation number, or of all instances. Call it in a turn.
   void handle_instance_ended(std::optional<std::uint64_t> generation) noexcept;
 

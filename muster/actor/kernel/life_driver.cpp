@@ -193,8 +193,10 @@ void life_driver::resume_coroutines(const message_type*& operation) {
 bool life_driver::handle_failure(const message_type& operation, std::string_view cause) {
   instance& current = owner_.instance();
   const bool is_of_retired = cycle_.is_alive() && owner_.work().generation != current.generation();
+  // A graceful stop waits for a restart, but not for a start that keeps failing.
+  if (cycle_.stage == life_stage::loading && current.cancellation().has_order()) ++late_failed_starts_;
   const bool restarts = cycle_.is_open() && !is_of_retired && !(handoff_hooks_ && handoff_hooks_->winds_down()) &&
-                        supervisor_.may_restart(owner_.now());
+                        late_failed_starts_ <= supervisor::default_limit && supervisor_.may_restart(owner_.now());
   owner_.work().finish_run(request_outcome::exception);
   event line{severity::error, "actor_failed"};
   line.with("actor", owner_.address()).with("type", actor_type_).with("doing", operation.log_name).with("cause", cause);

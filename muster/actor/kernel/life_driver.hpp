@@ -134,6 +134,8 @@ class life_driver {
   const std::string_view actor_type_;
   life_cycle cycle_;
   bool is_passed_over_{false};  // the actor is in the `backoff_table`
+  // The starts that have failed since the actor was told to stop.
+  std::uint8_t late_failed_starts_{0};
   // Set for `stop_order::now`. The actor checks this flag between messages, so it stops without handling its queued
   // messages.
   std::atomic<bool> must_stop_now_{false};

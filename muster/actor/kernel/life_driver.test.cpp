@@ -135,6 +135,19 @@ TEST_F(life_rules, a_stop_does_not_hang_while_a_descendant_waits_for_a_promise_o
   EXPECT_TRUE(parent_.is_stopped());
 }
 
+TEST_F(life_rules, a_stop_does_not_hang_while_the_start_keeps_failing) {
+  const scripted::script act = [](auto& self, std::string text) -> void {
+    if (text != "<start>") co_return;
+    co_await self.sleep(1ms);
+    throw std::runtime_error{"cannot connect"};
+  };
+  const auto actor = env_.system.spawn<scripted>({.on_failure = {supervision::action::restart, SIZE_MAX}}, act);
+  env_.advance(100ms);
+  env_.system.stop(actor);
+  env_.advance(100ms);
+  EXPECT_TRUE(actor.is_stopped());
+}
+
 TEST_F(life_rules, a_stop_does_not_hang_while_the_actor_asks_itself) {
   const scripted::script act = [this](auto& self, std::string text) -> void {
     if (text != "go") co_return;
