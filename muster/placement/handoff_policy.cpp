@@ -28,8 +28,11 @@ void handoff_policy::advance(actor_kernel::cell& actor, stage next) {
 }
 
 void handoff_policy::handle_idle(actor_kernel::cell& actor) {
+  if (is_notified_) return;  // the actor is already stopping, and a message may be waiting for that
   is_awaited_ = false;
-  actor.signal(make_signal(actor_kernel::lane::in_order, [this](const actor_kernel::cell&) { is_idle_ = true; }));
+  actor.signal(make_signal(actor_kernel::lane::in_order, [this](const actor_kernel::cell& idle) {
+    if (!idle.life().has_postponed_messages()) is_idle_ = true;
+  }));
 }
 
 handoff_policy::verdict handoff_policy::judge(actor_kernel::cell& actor, const actor_kernel::envelope& item) {
@@ -83,7 +86,7 @@ void handoff_policy::watch_promises(actor_kernel::cell& actor) {
 
 bool handoff_policy::try_notify(actor_kernel::cell& actor) {
   using namespace actor_kernel;
-  if (!actor.life().cycle().takes_messages() || std::exchange(is_notified_, true)) return false;
+  if (!actor.life().cycle().takes_messages() || is_notified_.exchange(true)) return false;
   last_begun_at_ = actor.now();
   // `local_actors` enforces the deadline only in a handoff. An idle stop has none until a message waits for it.
   const auto give_up = [this](cell& late) {

@@ -77,11 +77,11 @@ class handoff_policy final : public actor_kernel::handoff_hooks {
   const layout kind_;
   std::atomic<stage> stage_{stage::stays};
   std::atomic<std::uint8_t> depth_min_{0};
-  std::atomic<bool> needs_all_{false};  // the actor handles all messages as usual; see `watch_promises`
+  std::atomic<bool> needs_all_{false};    // the actor handles all messages as usual; see `watch_promises`
+  std::atomic<bool> is_notified_{false};  // the current instance has got its `stop_notice`
   std::atomic<bool> is_awaited_{false};
   bool watches_promises_{false};
   bool has_stalled_{false};  // the handoff has waited long enough to suspect a long poll
-  bool is_notified_{false};  // the current instance has got its `stop_notice`
   bool is_idle_{false};      // no message for the key has arrived since the idle timeout
   bool winds_down_{false};   // the actor has seen all envelopes that were queued before its handoff began
   std::atomic<std::uint32_t> lost_coroutines_{0};

@@ -168,8 +168,11 @@ void local_actors::stop_stalled(std::size_t slot, const actor_kernel::stop_sched
 
 void local_actors::stop_idle(std::size_t slot) {
   for (auto& [key, actor_entry] : by_slot_[slot]) {
-    if (actor_entry.is_leaving() || actor_entry.idle_sweeps > sweeps_per_timeout) continue;
-    if (++actor_entry.idle_sweeps > sweeps_per_timeout) actor_entry.rules.handle_idle(*actor_entry.actor);
+    // Repeat the order after each timeout, because a message that has waited in the mailbox cancels it.
+    constexpr std::uint8_t period = sweeps_per_timeout + 1;
+    if (actor_entry.is_leaving() || ++actor_entry.idle_sweeps % period != 0) continue;
+    actor_entry.idle_sweeps = period;
+    actor_entry.rules.handle_idle(*actor_entry.actor);
   }
 }
 

@@ -50,6 +50,7 @@ struct world {
   enum class saving : std::uint8_t { by_ask, by_blocking_call, by_callback, throws, hangs, slowly };
   saving how{saving::by_ask};
   std::uint32_t coroutines_max{100};
+  duration idle_timeout{20s};
   int stored{0};
   int instances{0};
   int instances_max{0};
@@ -116,7 +117,8 @@ class stopping_counter : public ::testing::TestWithParam<placed_as> {
   void TearDown() override { EXPECT_EQ(world_.instances_max, 1); }
   void start(const std::vector<std::string>& names, placed_as kind, const testing::simulation_options& settings = {}) {
     const auto program = [this, kind](testing::simulated_node& node) {
-      const placement_options options{.idle_timeout = 20s, .actors = {.coroutines_max = world_.coroutines_max}};
+      const placement_options options{.idle_timeout = world_.idle_timeout,
+                                      .actors = {.coroutines_max = world_.coroutines_max}};
       const service_host host = node;
       const bool is_client = node.name == client_;
       if (is_client) host.offer(store_key, [this](save wanted) { world_.stored = wanted.total; });
@@ -314,6 +316,25 @@ TEST_F(an_idle_entity, that_handles_one_message_at_a_time_also_stops_if_its_noti
   counter_.tell(add{2});
   nodes_->advance(6s);
   EXPECT_EQ(ask(add{}), 2);
+}
+
+TEST_F(an_idle_entity, does_not_stay_for_ever_after_a_notice_that_outlasts_its_idle_timeout) {
+  nodes_.reset();
+  world_ = {.idle_timeout = 200ms, .host = ""};
+  start({"a", "client"}, placed_as::entity);
+  await_notice(1s);
+  EXPECT_EQ(ask(add{2}), 3);
+  nodes_->advance(5s);
+  EXPECT_EQ(world_.stored, 3);
+  EXPECT_EQ(world_.instances, 0);
+}
+
+TEST_F(an_idle_entity, with_a_short_idle_timeout_does_not_keep_a_message_waiting_for_ever_if_its_notice_hangs) {
+  nodes_.reset();
+  world_ = {.how = world::saving::hangs, .idle_timeout = 200ms, .host = ""};
+  start({"a", "client"}, placed_as::entity);
+  await_notice(1s);
+  EXPECT_EQ(ask(add{2}, 6s), 2);
 }
 
 TEST_F(an_idle_entity, is_not_dead_for_good_if_it_waits_past_its_idle_timeout) {
