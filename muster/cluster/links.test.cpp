@@ -166,15 +166,18 @@ TEST_F(linked_nodes, let_a_sender_wait_for_room_until_their_full_link_has_draine
 /// A link that is never flushed, so it holds all that it accepts.
 class a_stalled_link : public linked_nodes {
  protected:
+  [[nodiscard]] std::shared_ptr<peer_link> make_link(std::size_t held_bytes_max) {
+    return std::make_shared<peer_link>(peer_link::setup{.self = {},
+                                                        .peer = {},
+                                                        .address = {},
+                                                        .held_bytes_max = held_bytes_max,
+                                                        .clock = *cluster_.executor,
+                                                        .codecs = {},
+                                                        .wake = [](const auto&) {}});
+  }
   /// Sends notices until one is refused, and returns the number of those that were accepted.
   std::size_t fill(std::size_t held_bytes_max, const bytes& content) {
-    const auto link = std::make_shared<peer_link>(peer_link::setup{.self = {},
-                                                                   .peer = {},
-                                                                   .address = {},
-                                                                   .held_bytes_max = held_bytes_max,
-                                                                   .clock = *cluster_.executor,
-                                                                   .codecs = {},
-                                                                   .wake = [](const auto&) {}});
+    const auto link = make_link(held_bytes_max);
     const links::message_header to{.path = {}, .name = link_notice::control};
     EXPECT_EQ(link->check_room({}), peer_link::outcome::accepted);
     std::size_t count = 0;
@@ -187,6 +190,16 @@ class a_stalled_link : public linked_nodes {
 
 TEST_F(a_stalled_link, refuses_notices_beyond_twice_its_limit_of_bytes) {
   EXPECT_EQ(fill(/*held_bytes_max=*/5000, bytes(1000)), 10U);
+}
+
+TEST_F(a_stalled_link, does_not_drop_the_vote_of_a_host_when_it_is_full) {
+  const auto link = make_link(/*held_bytes_max=*/5000);
+  const links::message_header to{.path = {}, .name = link_notice::control};
+  const bytes flood(5000);
+  const bytes vote(100);
+  ASSERT_EQ(link->send_notice(to, flood), peer_link::outcome::accepted);
+  EXPECT_EQ(link->send({to, vote}, {links::ordering::role::plain}), peer_link::outcome::full);
+  EXPECT_EQ(link->send({to, vote}, {links::ordering::role::barrier}), peer_link::outcome::accepted);
 }
 
 TEST_F(a_stalled_link, refuses_notices_beyond_twice_its_limit_of_messages) {

@@ -23,7 +23,7 @@ namespace {
 constexpr std::size_t held_count_max = 200'000;
 /// Spare capacity, so that concurrent senders that have all passed the check for room can all send.
 constexpr std::size_t spare_count = 1024;
-/// Control messages (`link_notice`) may exceed the link's limits on bytes and messages by this factor.
+/// Control messages (`link_notice`) and barriers may exceed the link's limits on bytes and messages by this factor.
 constexpr std::size_t notice_factor = 2;
 /// Limits the packets that one `flush` writes, so that the node's actor also gets to handle its other inputs.
 constexpr std::size_t packets_per_flush_max = 16;
@@ -125,11 +125,14 @@ peer_link::outcome peer_link::send(links::message item, const links::ordering& o
   const links::message_header& to = item.to;
   const byte_view content = item.content;
   const bool is_tell = order.kind == links::ordering::role::plain && !is_of_request(item.record);
+  // The hosts of singletons and entities send their votes as barriers. If a flood displaced those, a host would fence.
+  const std::size_t factor = order.kind == links::ordering::role::barrier ? notice_factor : 1;
   return update([&](shared_state& locked) {
     if (locked.is_refused) return outcome::refused;
     if (!locked.is_reachable) return outcome::unreachable;
     cores& parts = cores_of(locked);
-    if (parts.out.held_bytes() + content.size() > setup_.held_bytes_max || parts.out.held_count() >= held_count_max) {
+    if (parts.out.held_bytes() + content.size() > factor * setup_.held_bytes_max ||
+        parts.out.held_count() >= factor * held_count_max) {
       return outcome::full;
     }
     if (parts.out.is_new_name(to.name)) announce_shape(parts.out, to.name);
