@@ -121,7 +121,7 @@ int serve(const daemon_description& description, const os::own_program& program,
   std::atomic<bool> is_ready{false};
   std::atomic<bool> wants_reload{false};
   std::atomic<bool> wants_stop{false};
-  // Only the start creates threads from this one. As after a crash, the next process adopts the running programs.
+  // Exit at once if the start lacks a thread. As after a crash, the next process adopts the running programs.
   os::on_thread_refused = [&](const error& cause) {
     if (description.log.target != config::log_target::standard_error) {
       log.write(event{severity::error, "start_failed"}.with("message", cause.message));
@@ -164,6 +164,7 @@ int serve(const daemon_description& description, const os::own_program& program,
     name_check.emplace(description.hosts, log);
     process->start();
   }
+  os::on_thread_refused = nullptr;
   auto reason = loaded.explain(opened ? process_lifetime.wait() : opened.error().message);
   std::optional running_listener{*std::move(listener)};
   // Before a reload, stop handling signals, so that later ones stay pending for the new process.

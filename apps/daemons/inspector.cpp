@@ -1,7 +1,9 @@
 #include "apps/daemons/inspector.hpp"
 
+#include <optional>
 #include <utility>
 
+#include "muster/base/refused.hpp"
 #include "muster/grid/daemon/stalled_peers.hpp"
 #include "muster/grid/ice/admin/facet_calls.hpp"
 #include "muster/grid/ice/admin/process_facet.hpp"
@@ -21,7 +23,12 @@ void inspector::open(Ice::CommunicatorPtr communicator, std::function<void()> on
 void inspector::close() {
   log_.attach_logger(nullptr);
   if (communicator_) {
-    const os::stalled_peers bound;
+    std::optional<os::stalled_peers> bound;
+    try {
+      bound.emplace();
+    } catch (const refused&) {
+      // Go on at the limit on threads. A peer that has stopped reading may then delay the exit.
+    }
     communicator_->destroy();
   }
   files_.stop();

@@ -75,6 +75,14 @@ class ThreadLimitTest(RunTest):
         self.wait_ports(1)
 
     @needs_users
+    def test_a_stop_at_the_limit_is_not_reported_as_a_failed_start(self):
+        self.add_agent()
+        self.agent.start(prefix=[*self.as_user, "env", "ASAN_OPTIONS=detect_leaks=0"])
+        self.set_limit(1)
+        self.assertEqual(self.agent.stop(), 0, self.agent.log())
+        self.assertIn("event=stopped", self.agent.log())
+
+    @needs_users
     def test_a_program_with_actors_is_not_terminated_without_a_word(self):
         self.use_own_user()
         program = shutil.copy(Path(MUSTER).with_name("example-workers"), self.folder)
