@@ -261,6 +261,16 @@ TEST_P(a_placed_actor, gets_its_notice_in_a_handoff_although_its_long_poll_never
   EXPECT_EQ(nodes_->wait_for(std::move(poll), 1s).error().code, errc::unavailable);
 }
 
+TEST_P(a_placed_actor, does_not_let_the_shutdown_report_success_if_its_lease_ends_before_its_notice) {
+  start({"a", "b", "c", "client"}, GetParam());
+  nodes_->partition({world_.host});
+  nodes_->advance(3s);
+  auto& kernel = *stop_host().kernel();
+  ASSERT_TRUE(kernel.shutdown());
+  ASSERT_EQ(world_.notices, 0);
+  EXPECT_FALSE(kernel.check_nothing_dropped());
+}
+
 TEST_P(a_placed_actor, gets_no_notice_when_it_is_fenced) {
   testing::simulation_options settings;
   settings.nodes.membership.keep_majority = true;

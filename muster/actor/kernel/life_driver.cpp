@@ -33,6 +33,12 @@ duration time_for_stalled_work(const stop_schedule& times, instant now) {
   return std::max({times.stall_deadline - now, times.stall_time / 4, duration{std::chrono::milliseconds{1}}});
 }
 
+/// Makes a running shutdown fail, because the actor has had no chance to make its last writes.
+void report_lost_writes(const cell& actor) {
+  actor.shared_kernel()->handle_cut_off();
+  actor.shared_kernel()->handle_dropped(1);
+}
+
 void schedule_stall_check(cell& actor, const stop_schedule& times) {
   if (!actor.instance().has_open_coroutines()) return;
   const auto check = [times](cell& checked) {
@@ -206,8 +212,7 @@ bool life_driver::handle_failure(const message_type& operation, std::string_view
   owner_.write(line);
   // A failure in `on_stop`, or before a `stop_notice` has been handled, loses the actor's last writes.
   if (cycle_.stage == life_stage::finishing || (handoff_hooks_ && handoff_hooks_->winds_down())) {
-    owner_.shared_kernel()->handle_cut_off();
-    owner_.shared_kernel()->handle_dropped(1);
+    report_lost_writes(owner_);
   }
   if (is_of_retired || !cycle_.is_alive()) return is_of_retired;
   // During a shutdown, the work that this failure ends counts as dropped.
@@ -402,7 +407,9 @@ void life_driver::finish() noexcept {
   instance& current = owner_.instance();
   set_waiting_for_children(false);
   apply(life_event::finish);
-  if (current.object() != nullptr && !has_lost_lease()) run_supervised(stop_operation, [&] { owner_.call_on_stop(); });
+  if (current.object() != nullptr) {
+    has_lost_lease() ? report_lost_writes(owner_) : run_supervised(stop_operation, [&] { owner_.call_on_stop(); });
+  }
   const turn_watch::scope watched{owner_, stop_operation};
   current.end();  // destroys the object, and cancels any timers or watches that `on_stop` added
 }
