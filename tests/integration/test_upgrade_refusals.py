@@ -75,7 +75,8 @@ class RefusalTest(OperatorTest):
         self.master.start()
         node.wait_log(f"the node cannot open a session with this replica: {refusal_of('node1')}")  # its second attempt
         self.assert_logged_once(self.master, "node_refused", "node1")
-        problems = self.wait_problems("node_refused node1")
+        # After five seconds, the refused node's service is rightly reported too.
+        problems = self.wait_problems("node_refused node1", possible=["service_unavailable a.Hello"])
         self.assertIn(refusal_of("node1"), problems["node_refused node1"])
         self.assertTrue(is_alive(pid))
         node.stop()
