@@ -31,6 +31,8 @@ void checker::handling::report_end(std::string_view failure) {
   if (is_killed(host_)) return;
   run.log.line(run.clock.now(), host_.name, "ends request {} {}", number_, failure);
   if (failure.empty() || !run.is_fault_free(begun_at_, run.clock.now())) return;
+  // A shutdown waits for no request whose caller has timed out.
+  if (host_.state == programs::process::lifecycle::stopping && checker_.requests_[number_].has_outcome) return;
   run.report_violation("request {}, a {}, is cut off on {}: {}", number_, checker_.requests_[number_].what, host_.name,
                        failure);
 }
