@@ -32,7 +32,7 @@ void checker::handling::report_end(std::string_view failure) {
   run.log.line(run.clock.now(), host_.name, "ends request {} {}", number_, failure);
   if (failure.empty() || !run.is_fault_free(begun_at_, run.clock.now())) return;
   // A shutdown waits for no request whose caller has timed out.
-  if (host_.state == programs::process::lifecycle::stopping && checker_.requests_[number_].has_outcome) return;
+  if (host_.state == programs::process::lifecycle::stopping && checker_.requests_[number_].has_timed_out) return;
   run.report_violation("request {}, a {}, is cut off on {}: {}", number_, checker_.requests_[number_].what, host_.name,
                        failure);
 }
@@ -77,6 +77,7 @@ void checker::handle_outcome(std::uint64_t number, const result<void>& outcome) 
   run_.log.line(run_.clock.now(), ended.caller->name, "request {} {}", number,
                 outcome ? "is answered" : "fails: " + outcome.error().message);
   if (outcome) return void(++run_.work_done);
+  ended.has_timed_out = outcome.error().code == errc::timed_out;
   ended.is_called_safe = is_safe_to_repeat(outcome.error());
   check_not_both_safe_and_begun(number);
   if (ended.sent_at >= calm_since_) {

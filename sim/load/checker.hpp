@@ -72,6 +72,7 @@ class checker {
     bool is_begun{false};
     bool is_called_safe{false};
     bool has_outcome{false};
+    bool has_timed_out{false};
   };
 
   void handle_begin(std::uint64_t number, const programs::process& host);
